@@ -1,4 +1,5 @@
 /** A typed method is one command: an encoder of its arguments and a decoder of its reply. */
+import type { ReplyDecoder } from "./reply-decoder.ts";
 import type { Word } from "./words.ts";
 
 export type Codec<Args extends unknown[], Result> = {
@@ -9,6 +10,8 @@ export type Codec<Args extends unknown[], Result> = {
   readonly encode: (...args: Args) => readonly Word[];
   /** Takes the RESP3 reply, with Maps for maps. */
   readonly decode: (reply: never, args: readonly unknown[]) => Result;
+  /** Like `decode`, straight from the bytes of a reply that is no error. */
+  readonly read: (decoder: ReplyDecoder, args: readonly unknown[]) => Result;
 };
 
 /**
@@ -32,13 +35,24 @@ export type Codecs<Methods> = {
   >;
 };
 
+function codecOf<Args extends unknown[], Result>(
+  command: string,
+  asBuffers: boolean,
+  encode: Codec<Args, Result>["encode"],
+  decode: Codec<Args, Result>["decode"],
+): Codec<Args, Result> {
+  const read = (decoder: ReplyDecoder, args: readonly unknown[]): Result =>
+    decode(decoder.value(asBuffers) as never, args);
+  return { command, asBuffers, encode, decode, read };
+}
+
 /** A method that returns text. Without `decode` it returns the reply as it is. */
 export function asText<Args extends unknown[], Result>(
   command: string,
   encode: NoInfer<Codec<Args, Result>["encode"]>,
   decode: NoInfer<Codec<Args, Result>["decode"]> = (reply) => reply,
 ): Codec<Args, Result> {
-  return { command, asBuffers: false, encode, decode };
+  return codecOf(command, false, encode, decode);
 }
 
 /** Like `asText`, for a method that returns Buffers. */
@@ -47,7 +61,7 @@ export function asBytes<Args extends unknown[], Result>(
   encode: NoInfer<Codec<Args, Result>["encode"]>,
   decode: NoInfer<Codec<Args, Result>["decode"]> = (reply) => reply,
 ): Codec<Args, Result> {
-  return { command, asBuffers: true, encode, decode };
+  return codecOf(command, true, encode, decode);
 }
 
 export function isOne(reply: number): boolean {

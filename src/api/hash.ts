@@ -211,7 +211,7 @@ export const HASH_CODECS: Codecs<HashMethods> = {
   hsetnx: asText("HSETNX", (key, field, value) => [key, field, value], isOne),
   hmget: asText("HMGET", keyAndList),
   hmgetBuffer: asBytes("HMGET", keyAndList),
-  hgetall: asText("HGETALL", (key) => [key], objectOf),
+  hgetall: { ...asText("HGETALL", (key) => [key], objectOf), read: (reply) => reply.record() },
   hgetallBuffer: asBytes("HGETALL", (key) => [key]),
   hkeys: asText("HKEYS", (key) => [key]),
   hkeysBuffer: asBytes("HKEYS", (key) => [key]),

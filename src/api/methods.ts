@@ -14,6 +14,7 @@ import { HYPERLOGLOG_CODECS, type HyperLogLogMethods } from "./hyperloglog.ts";
 import { JSON_CODECS, type JsonMethods } from "./json.ts";
 import { KEY_CODECS, type KeyMethods } from "./keys.ts";
 import { LIST_CODECS, type ListMethods } from "./list.ts";
+import { AS_TEXT, type Reading } from "./reply-decoder.ts";
 import { SET_CODECS, type SetMethods } from "./set.ts";
 import { SKETCH_CODECS, type SketchMethods } from "./sketches.ts";
 import { SORT_CODECS, type SortMethods } from "./sort.ts";
@@ -83,17 +84,30 @@ export const METHOD_NAMES: readonly MethodName[] = Object.keys(CODECS) as Method
 export type PreparedCall = {
   /** The command's name, then its arguments. */
   readonly words: Word[];
+  /** Whether `decode` needs Buffers for strings. Otherwise it takes text too. */
+  readonly asBuffers: boolean;
   /** Takes the RESP3 reply, with Buffers for strings. */
   decode(reply: unknown): unknown;
+  readonly read: Reading;
 };
 
 /** Throws a TypeError for wrong arguments. */
 export function prepare(name: MethodName, given: readonly unknown[]): PreparedCall {
   const args = ownArguments(name, given);
-  const { asBuffers, command, decode, encode } = CODECS[name];
+  const { asBuffers, command, decode, encode, read } = CODECS[name];
   const words = [command, ...encode(...args)];
-  words.forEach(checkWord);
-  return { words, decode: (reply) => decode((asBuffers ? reply : withText(reply)) as never, args) };
+  for (let i = 1; i < words.length; i++) checkWord(words[i], i);
+  return {
+    words,
+    asBuffers,
+    decode: (reply) => decode((asBuffers ? reply : withText(reply)) as never, args),
+    read: (decoder) => read(decoder, args),
+  };
+}
+
+/** A call of any command, whose reply is returned as text. */
+export function prepareAny(words: Word[]): PreparedCall {
+  return { words, asBuffers: false, decode: withText, read: AS_TEXT };
 }
 
 /** One page of a scan of keys or elements. */

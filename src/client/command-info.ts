@@ -1,20 +1,39 @@
 /** What a server's COMMAND says about each command: its flags, and where its keys are. */
+import { type ElementReader, ERROR, INTEGER, STATUS } from "../base/element-reader.ts";
 import type { Word } from "./connection.ts";
 import type { Request } from "./peers.ts";
 import type { ServerReply } from "./reply-reader.ts";
 import { type Fields, fieldsOf, itemsOf, mapOf, numberOf, stringOf } from "./reply-values.ts";
+
+/** The fields of a key specification's `begin_search` and `find_keys`. A missing number is NaN. */
+type KeySpec = Readonly<Record<(typeof SPEC_NUMBERS)[number], number>> & {
+  readonly keyword: string | undefined;
+};
 
 export type Info = {
   /** In lower case; "config|get" for a subcommand. */
   readonly name: string;
   /** Flags and ACL categories. */
   readonly marks: ReadonlySet<string>;
-  /** Each has the fields of a key specification's `begin_search` and `find_keys`. */
-  readonly keySpecs: readonly Fields[];
+  readonly keySpecs: readonly KeySpec[];
+  readonly isRead: boolean;
+  readonly mayWrite: boolean;
+  /** It changes the state of a connection, which others share. */
+  readonly isStateful: boolean;
+  readonly mayBlock: boolean;
 };
 
-/** Commands that change the state of a connection, which others share. */
-export const STATEFUL: RegExp =
+const SPEC_NUMBERS = [
+  "index",
+  "startfrom",
+  "lastkey",
+  "keystep",
+  "limit",
+  "keynumidx",
+  "firstkey",
+] as const;
+
+const STATEFUL =
   /^(multi|exec|discard|(un)?watch|[ps]?(un)?subscribe|monitor|p?sync|replconf|select|hello|auth|reset|quit|asking|read(only|write)|client\|(reply|tracking)|script\|debug)$/;
 
 /** For a server that does not tell. */
@@ -25,6 +44,8 @@ const COUNTS_CHANGES = /^(?:del|unlink|hdel|[sz](?:add|rem)|h?setnx|p?expire)$/;
 /** Options of SET and XADD: a time in the past, or an entry that the stream has had. */
 const MAY_SKIP_WRITE = /^(?:[ep]xat|idmp|idmpauto)$/i;
 
+const ZERO = 48;
+
 function asText(word: Word | undefined): unknown {
   return typeof word === "object" ? Buffer.from(word) : word;
 }
@@ -33,31 +54,31 @@ export function lowerWord(word: Word | undefined): string {
   return String(asText(word)).toLowerCase();
 }
 
-function keysBy(spec: Fields, words: Request): Word[] {
-  const field = (name: string): number => Number(spec[name]);
-  let first = field("index");
-  if ("keyword" in spec) {
-    const [keyword, from] = [lowerWord(spec["keyword"]), field("startfrom")];
-    first = words.findIndex((word, i) => i >= from && lowerWord(word) === keyword) + 1;
-  }
-  if (!(first > 0)) return [];
-  let last = first + field("lastkey");
-  if ("keynumidx" in spec) {
-    const count = Number(lowerWord(words[first + field("keynumidx")]));
-    first += field("firstkey");
-    last = first + (count - 1) * field("keystep");
+function addKeys(keys: Word[], spec: KeySpec, words: Request): void {
+  const { keystep, keyword } = spec;
+  let first = spec.index;
+  if (keyword !== undefined)
+    first = words.findIndex((word, i) => i >= spec.startfrom && lowerWord(word) === keyword) + 1;
+  if (!(first > 0 && keystep > 0)) return;
+  let last = first + spec.lastkey;
+  if (spec.keynumidx >= 0) {
+    const count = Number(lowerWord(words[first + spec.keynumidx]));
+    first += spec.firstkey;
+    last = first + (count - 1) * keystep;
   } else if (last < first) {
-    last += Math.floor((words.length - first) / (field("limit") || 1));
+    last += Math.floor((words.length - first) / (spec.limit || 1));
   }
-  return words.filter((_, i) => i >= first && i <= last && (i - first) % field("keystep") === 0);
+  for (let at = first; at <= last && at < words.length; at += keystep) keys.push(words[at]!);
 }
 
-export function keysOf(info: Info, words: Request): Word[] {
-  return info.keySpecs.flatMap((spec) => keysBy(spec, words));
+/** Appends the keys of a command to `keys`. */
+export function keysOf({ keySpecs }: Info, words: Request, keys: Word[] = []): Word[] {
+  for (const spec of keySpecs) addKeys(keys, spec, words);
+  return keys;
 }
 
-export function blocks({ name, marks }: Info, words: Request): boolean {
-  if (!name.startsWith("xread")) return marks.has("@blocking") || BLOCKING.test(name);
+export function blocks({ mayBlock, name }: Info, words: Request): boolean {
+  if (!mayBlock || !name.startsWith("xread")) return mayBlock;
   let hasBlock = false;
   // A group, a consumer or a key may be called "block" or "streams" too.
   for (let i = 1; i < words.length; i++) {
@@ -90,31 +111,48 @@ export function timeoutIn({ name }: Info, words: Request): Timeout | null {
   return BLOCKING.test(name) ? { at: words.length - 1, unitMs: 1000 } : null;
 }
 
-export function mayWrite({ name, marks }: Info): boolean {
-  const isHarmless = marks.has("readonly") || marks.has("@connection") || marks.has("@admin");
-  return marks.has("write") || !(isHarmless || name === "info");
-}
-
-/** Whether the reply proves that the server has logged a write. False if it may not have. */
-export function provesWrite(words: Request, reply: ServerReply | undefined): boolean {
+/** Whether the element that was just read proves that the server has logged a write. */
+export function provesWrite(words: Request, reply: ElementReader): boolean {
+  const { bytes, mark, start } = reply;
+  if (mark === ERROR || reply.isNil) return false;
   const name = lowerWord(words[0]);
-  if (reply === undefined || reply.mark === "-" || reply.mark === "nil") return false;
+  if (name === "set" || name === "xadd")
+    return (name === "xadd" || mark === STATUS) && !words.some(maySkipWrite);
   if (ALWAYS_WRITES.test(name)) return true;
-  if (COUNTS_CHANGES.test(name)) return reply.mark === ":" && numberOf(reply) > 0;
-  const isPlain = (): boolean => !words.slice(2).some((word) => isOption(word, MAY_SKIP_WRITE));
-  return (name === "xadd" || (name === "set" && reply.mark === "+")) && isPlain();
+  return mark === INTEGER && bytes[start]! > ZERO && COUNTS_CHANGES.test(name);
 }
 
-function isOption(word: Word, names: RegExp): boolean {
-  return (typeof word !== "object" || word.length <= 8) && names.test(String(asText(word)));
+function maySkipWrite(word: Word, at: number): boolean {
+  const isShortText = typeof word !== "number" && typeof word !== "bigint" && word.length <= 8;
+  return at >= 2 && isShortText && MAY_SKIP_WRITE.test(String(asText(word)));
 }
 
 export function waitsForWrites({ name }: Info): boolean {
   return name === "wait" || name === "waitaof";
 }
 
+function infoOf(name: string, marks: ReadonlySet<string>, specs: readonly Fields[]): Info {
+  const isRead = marks.has("readonly");
+  const isHarmless = isRead || marks.has("@connection") || marks.has("@admin") || name === "info";
+  const keySpecs = specs.map((spec) => ({
+    ...Object.fromEntries(SPEC_NUMBERS.map((field) => [field, Number(spec[field])])),
+    keyword: spec["keyword"]?.toLowerCase(),
+  })) as KeySpec[];
+  return {
+    name,
+    marks,
+    keySpecs,
+    isRead,
+    mayWrite: marks.has("write") || !isHarmless,
+    isStateful: STATEFUL.test(name),
+    mayBlock: marks.has("@blocking") || BLOCKING.test(name) || name.startsWith("xread"),
+  };
+}
+
 export class CommandInfo {
   readonly #byName = new Map<string, Info>();
+  /** The commands without subcommands, by their names as most calls write them. */
+  readonly #plain = new Map<unknown, Info>();
   readonly #containers = new Set<string>(["client", "script"]);
 
   /** Takes the reply of COMMAND. If that is an error, all commands are unknown. */
@@ -137,7 +175,10 @@ export class CommandInfo {
       keySpecs.push({ index: stringOf(first), lastkey: String(lastkey), keystep: stringOf(step) });
     }
     const marks = new Set([...itemsOf(flags), ...itemsOf(categories)].map(stringOf));
-    this.#byName.set(name, { name, marks, keySpecs });
+    const info = infoOf(name, marks, keySpecs);
+    this.#byName.set(name, info);
+    if (itemsOf(subcommands).length === 0 && !this.#containers.has(name))
+      this.#plain.set(name.toUpperCase(), info);
     for (const subcommand of itemsOf(subcommands)) {
       this.#containers.add(name);
       this.#add(subcommand);
@@ -146,8 +187,10 @@ export class CommandInfo {
 
   /** An unknown command has no marks and no keys. */
   of(words: Request): Info {
+    const plain = this.#plain.get(words[0]);
+    if (plain !== undefined) return plain;
     let name = lowerWord(words[0]);
     if (this.#containers.has(name) && words.length > 1) name += `|${lowerWord(words[1])}`;
-    return this.#byName.get(name) ?? { name, marks: new Set(), keySpecs: [] };
+    return this.#byName.get(name) ?? infoOf(name, new Set(), []);
   }
 }

@@ -1,5 +1,7 @@
 /** A connection to a server: requests are pipelined, and replies come back in their order. */
 
+import { PUSH } from "../base/element-reader.ts";
+import { ReplySplitter } from "../base/reply-splitter.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
 import {
   type ClientSocket,
@@ -7,28 +9,77 @@ import {
   openSocket,
   type TlsOptions,
 } from "../env/sockets/client-socket.ts";
-import { ReplyReader, type ServerReply } from "./reply-reader.ts";
+import { type ServerReply, treeOf } from "./reply-reader.ts";
 import { itemsOf, stringOf } from "./reply-values.ts";
 
 export type Word = string | Uint8Array | number | bigint;
 
-type Waiting = {
-  resolve(reply: ServerReply): void;
-  reject(error: Error): void;
+/** Requests that were sent together, in the queue of their connection. */
+export abstract class Waiting {
   patienceMs: number;
   /** The client asks for itself, so the time that this has waited counts against no caller. */
-  isProbe: boolean;
-  readonly words: readonly Word[] | null;
-  next: Waiting | null;
-};
+  isProbe = false;
+  /** The replies that are due. */
+  left = 0;
+  next: Waiting | null = null;
+  /** The callers of `answered` that wait for these requests. */
+  watchers: (() => void)[] | null = null;
 
+  constructor(patienceMs: number) {
+    this.patienceMs = patienceMs;
+  }
+
+  /** Takes a reply, after which `left` more follow. Its bytes never change. */
+  abstract take(bytes: Buffer, start: number, end: number, left: number): void;
+  /** The connection has closed before the last reply. */
+  abstract lose(reason: Error): void;
+}
+
+/** Makes a result of the reply between two places. */
+export type Build<Result> = (bytes: Buffer, start: number, end: number) => Result;
+
+/** One request, whose result is promised. */
+class Promised<Result> extends Waiting {
+  readonly words: readonly Word[];
+  private readonly build: Build<Result>;
+  private readonly resolve: (result: Result) => void;
+  private readonly reject: (reason: unknown) => void;
+
+  constructor(
+    words: readonly Word[],
+    patienceMs: number,
+    build: Build<Result>,
+    [resolve, reject]: [(result: Result) => void, (reason: unknown) => void],
+  ) {
+    super(patienceMs);
+    this.words = words;
+    this.build = build;
+    this.resolve = resolve;
+    this.reject = reject;
+  }
+
+  take(bytes: Buffer, start: number, end: number): void {
+    try {
+      this.resolve(this.build(bytes, start, end));
+    } catch (error) {
+      this.reject(error);
+    }
+  }
+
+  lose(reason: Error): void {
+    this.reject(reason);
+  }
+}
+
+/** A longer string is written by itself, since it may be as long as a string can be. */
+const JOINED_LENGTH_MAX: number = 1 << 16;
 const CONNECT_MS = 10_000;
 const TICK_MS = 100;
 
 export class Connection {
   readonly place: Endpoint;
   /** Called with messages that answer no request. */
-  onPush: (message: ServerReply) => void = () => {};
+  onPush: (bytes: Buffer, start: number) => void = () => {};
   /** Called as the connection closes, unless `end` or `dismiss` has closed it. */
   onLoss: (hadRequests: boolean) => void = () => {};
   /**
@@ -49,7 +100,7 @@ export class Connection {
   /** Resolves when either side has ended the connection. */
   readonly ended: Promise<void>;
   private readonly socket: ClientSocket;
-  private readonly reader: ReplyReader = new ReplyReader();
+  private readonly replies: ReplySplitter = new ReplySplitter();
   private first: Waiting | null = null;
   private last: Waiting | null = null;
   /** Counted in ticks, so that a stall of this process does not count against the server. */
@@ -93,17 +144,35 @@ export class Connection {
 
   /** Like `call`, but closes the connection if the server stays silent for `patienceMs`. */
   request(words: readonly Word[], patienceMs: number, isProbe = false): Promise<ServerReply> {
-    if (!this.isOpen) return Promise.reject(new Error("Server closed the connection"));
-    if (!isProbe && this.first?.isProbe) [this.first.isProbe, this.silentMs] = [false, 0];
-    this.send(words);
-    this.stopTicks ??= repeat(TICK_MS, () => this.tick());
-    return new Promise((resolve, reject) => {
-      const kept = this.takesPushAsReply ? words : null;
-      const waiting = { resolve, reject, patienceMs, isProbe, words: kept, next: null };
-      if (this.last === null) this.first = waiting;
-      else this.last.next = waiting;
-      this.last = waiting;
+    return this.requestAs(treeOf, words, patienceMs, isProbe);
+  }
+
+  requestAs<Result>(
+    build: Build<Result>,
+    words: readonly Word[],
+    patienceMs: number,
+    isProbe = false,
+  ): Promise<Result> {
+    return new Promise((...settle) => {
+      const waiting = new Promised(words, patienceMs, build, settle);
+      waiting.isProbe = isProbe;
+      this.submit([words], waiting);
     });
+  }
+
+  /** Sends requests with nothing between them. `waiting` gets their replies. */
+  submit(requests: readonly (readonly Word[])[], waiting: Waiting): void {
+    if (!this.isOpen) {
+      waiting.lose(new Error("Server closed the connection"));
+      return;
+    }
+    if (!waiting.isProbe && this.first?.isProbe) [this.first.isProbe, this.silentMs] = [false, 0];
+    for (const words of requests) this.send(words);
+    this.stopTicks ??= repeat(TICK_MS, () => this.tick());
+    waiting.left = requests.length;
+    if (this.last === null) this.first = waiting;
+    else this.last.next = waiting;
+    this.last = waiting;
   }
 
   /** Makes the requests so far fail if the server stays silent for `ms` from now on. */
@@ -116,24 +185,23 @@ export class Connection {
   answered(): Promise<void> {
     const { last } = this;
     if (last === null) return Promise.resolve();
-    const { reject, resolve } = last;
-    return new Promise((done) => {
-      last.resolve = (reply) => done(resolve(reply));
-      last.reject = (error) => done(reject(error));
-    });
+    last.watchers ??= [];
+    return new Promise((done) => last.watchers!.push(done));
   }
 
   /** Sends a request whose replies go to `onPush`. */
   send(words: readonly Word[]): void {
     let text = `*${words.length}\r\n`;
     for (const word of words) {
-      if (typeof word === "object") {
-        this.socket.write(`${text}$${word.length}\r\n`);
-        this.socket.write(word);
-        text = "\r\n";
-      } else {
-        text += `$${Buffer.byteLength(String(word))}\r\n${word}\r\n`;
+      const data = typeof word === "object" ? word : `${word}`;
+      text += `$${typeof word === "string" ? Buffer.byteLength(word) : data.length}\r\n`;
+      if (typeof data === "string" && text.length + data.length <= JOINED_LENGTH_MAX) {
+        text += `${data}\r\n`;
+        continue;
       }
+      this.socket.write(text);
+      this.socket.write(data);
+      text = "\r\n";
     }
     this.socket.write(text);
   }
@@ -161,27 +229,38 @@ export class Connection {
     }
   }
 
-  private shift(): Waiting | null {
-    const waiting = this.first;
-    this.first = waiting?.next ?? null;
+  /** Takes the first requests off the queue. Their watchers resume after their own caller. */
+  private shift(waiting: Waiting): (() => void)[] | null {
+    const { watchers } = waiting;
+    this.first = waiting.next;
     if (this.first === null) this.last = null;
-    return waiting;
+    waiting.next = null;
+    waiting.watchers = null;
+    return watchers;
   }
 
-  private confirmsFirst(push: ServerReply): boolean {
-    const words = this.first?.words;
-    return words?.every((word, i) => stringOf(itemsOf(push)[i]) === word) ?? false;
+  private confirmsFirst(bytes: Buffer, start: number): boolean {
+    if (!this.takesPushAsReply || !(this.first instanceof Promised)) return false;
+    const items = itemsOf(treeOf(bytes, start));
+    return this.first.words.every((word, i) => stringOf(items[i]) === word);
   }
 
   private received(chunk: Buffer): void {
+    const { replies } = this;
     this.silentMs = 0;
     this.heardMs = nowMs();
-    this.reader.push(chunk);
+    replies.push(chunk);
     try {
-      for (let reply = this.reader.next(); reply !== null; reply = this.reader.next()) {
-        const waiting = reply.mark === ">" && !this.confirmsFirst(reply) ? null : this.shift();
-        if (waiting === null) this.onPush(reply);
-        else waiting.resolve(reply);
+      while (replies.next()) {
+        const { bytes, end, start } = replies;
+        const { first } = this;
+        if (first === null || (bytes[start] === PUSH && !this.confirmsFirst(bytes, start))) {
+          this.onPush(bytes, start);
+          continue;
+        }
+        const watchers = --first.left === 0 ? this.shift(first) : null;
+        first.take(bytes, start, end, first.left);
+        if (watchers !== null) for (const done of watchers) done();
       }
     } catch (error) {
       this.close(error as Error);
@@ -209,7 +288,11 @@ export class Connection {
     this.isTrusted = false;
     this.stopTicks?.();
     this.socket.destroy();
-    for (let each = this.shift(); each !== null; each = this.shift()) each.reject(reason);
+    for (let each = this.first; each !== null; each = this.first) {
+      const watchers = this.shift(each);
+      each.lose(reason);
+      for (const done of watchers ?? []) done();
+    }
   }
 }
 

@@ -8,8 +8,8 @@ import { later, nowMs } from "../env/client-time.ts";
 import type { TlsOptions } from "../env/sockets/client-socket.ts";
 import { parseAddress } from "./addresses.ts";
 import { ConnectionError, closedError, ReplyError } from "./client-errors.ts";
-import { Connection, errorOf, type Word } from "./connection.ts";
-import type { ServerReply } from "./reply-reader.ts";
+import { type Build, Connection, errorOf, type Word } from "./connection.ts";
+import { type ServerReply, treeOf } from "./reply-reader.ts";
 import { checked, mapOf, stringOf } from "./reply-values.ts";
 import { Witnesses } from "./witnesses.ts";
 
@@ -42,6 +42,21 @@ const announcedNames = new WeakMap<TlsOptions, Map<string, readonly string[]>>()
 
 export type Request = readonly Word[];
 
+/** Wants the shared connection of a server. */
+export type Sharer = {
+  use(connection: Connection): void;
+  /** There is none. */
+  failed(error: Error): void;
+};
+
+type Shared = {
+  readonly opening: Promise<Connection>;
+  /** What that promise has resolved with. */
+  connection: Connection | null;
+  /** The sharers that wait for the promise. Later ones must not pass them. */
+  queued: number;
+};
+
 const CONNECT_MS_MAX = 5000;
 /** Of witnesses and of other idle connections, any beyond this number close after `IDLE_MS`. */
 const IDLE_KEPT = 8;
@@ -62,9 +77,7 @@ export class Peers {
   readonly #greeting: readonly Request[];
   readonly #patienceMs: number;
   readonly #login: LoginSource | undefined;
-  readonly #shared = new Map<string, Promise<Connection>>();
-  /** What those promises have resolved with. */
-  readonly #opened = new WeakMap<Promise<Connection>, Connection>();
+  readonly #shared = new Map<string, Shared>();
   readonly #open = new Map<Connection, string>();
   /** After `takeShared`: resolves when the requests on the taken connection have been answered. */
   readonly #handovers = new Map<string, Promise<void>>();
@@ -111,8 +124,8 @@ export class Peers {
   }
 
   witnessesAt(address: string): Witnesses {
-    if (!this.#witnesses.has(address)) this.#witnesses.set(address, new Witnesses());
-    return this.#witnesses.get(address)!;
+    const witnesses = this.#witnesses;
+    return witnesses.get(address) ?? witnesses.set(address, new Witnesses()).get(address)!;
   }
 
   /** The servers whose last write has lost its connection after `sinceMs`. */
@@ -241,7 +254,8 @@ export class Peers {
   answered(address: string): Promise<void> {
     const shared = this.#shared.get(address);
     if (shared === undefined) return this.#handovers.get(address) ?? Promise.resolve();
-    return shared.then(
+    if (shared.connection !== null && shared.queued === 0) return shared.connection.answered();
+    return shared.opening.then(
       (connection) => connection.answered(),
       () => {},
     );
@@ -256,8 +270,7 @@ export class Peers {
   }
 
   isShared(connection: Connection): boolean {
-    const shared = this.#shared.get(this.#open.get(connection) ?? "");
-    return shared !== undefined && this.#opened.get(shared) === connection;
+    return this.#shared.get(this.#open.get(connection) ?? "")?.connection === connection;
   }
 
   /** Borrows this very connection. False if it is in use. */
@@ -314,14 +327,14 @@ export class Peers {
    * answered. If there are none until `release`, the connection is shared again.
    */
   takeShared(address: string): { connection: Promise<Connection>; release(): void } {
-    const connection = this.#connection(address);
+    const shared = this.#sharedAt(address);
+    const connection = shared.opening;
     const handover = this.answered(address);
     this.#shared.delete(address);
     this.#handovers.set(address, handover);
     const release = (): void => {
       const isAwaited = this.#handovers.get(address) === handover;
-      if (isAwaited && this.#opened.get(connection)?.isTrusted)
-        void this.#share(address, connection);
+      if (isAwaited && shared.connection?.isTrusted) this.#setShared(address, shared);
       else connection.then((each) => this.giveBack(each)).catch(() => {});
     };
     return { connection, release };
@@ -331,37 +344,48 @@ export class Peers {
     if (this.isClosed) throw closedError();
   }
 
-  #connection(address: string): Promise<Connection> {
-    const shared = this.#shared.get(address);
-    if (shared !== undefined && this.#opened.get(shared)?.isOpen !== false) return shared;
+  #sharedAt(address: string): Shared {
+    const known = this.#shared.get(address);
+    if (known !== undefined && known.connection?.isOpen !== false) return known;
     const next = this.#handovers.get(address)?.then(() => this.borrow(address));
-    return this.#share(address, next ?? this.open(address));
-  }
-
-  #share(address: string, opening: Promise<Connection>): Promise<Connection> {
-    this.#handovers.delete(address);
-    this.#shared.set(address, opening);
-    opening.then(
-      (connection) => this.#opened.set(opening, connection),
-      () => this.#unshare(address, opening),
+    const shared: Shared = { opening: next ?? this.open(address), connection: null, queued: 0 };
+    shared.opening.then(
+      (connection) => (shared.connection = connection),
+      () => this.#shared.get(address) === shared && this.#shared.delete(address),
     );
-    return opening;
+    this.#setShared(address, shared);
+    return shared;
   }
 
-  #unshare(address: string, opening: Promise<Connection>): void {
-    if (this.#shared.get(address) === opening) this.#shared.delete(address);
+  #setShared(address: string, shared: Shared): void {
+    this.#handovers.delete(address);
+    this.#shared.set(address, shared);
   }
 
-  /** Calls `use` with the shared connection. Callers get their turns in the order of their calls. */
-  async withShared<Result>(
+  /** Hands out the shared connection in the order of the calls: at once, if it is open. */
+  share(address: string, sharer: Sharer): void {
+    const shared = this.#sharedAt(address);
+    if (shared.connection !== null && shared.queued === 0) {
+      sharer.use(shared.connection);
+      return;
+    }
+    shared.queued++;
+    const opened = (connection: Connection): void => {
+      shared.queued--;
+      if (connection.isOpen) sharer.use(connection);
+      else this.share(address, sharer);
+    };
+    shared.opening.then(opened, (error: Error) => sharer.failed(error));
+  }
+
+  /** Like `share`, with a promise. */
+  withShared<Result>(
     address: string,
     use: (connection: Connection) => Promise<Result>,
   ): Promise<Result> {
-    const opening = this.#connection(address);
-    const connection = await opening;
-    if (connection.isOpen) return use(connection);
-    this.#unshare(address, opening);
-    return this.withShared(address, use);
+    return new Promise((resolve, failed) =>
+      this.share(address, { use: (connection) => resolve(use(connection)), failed }),
+    );
   }
 
   /** Sends requests with nothing between them. Error replies are returned like any other. */
@@ -400,14 +424,26 @@ export class Peers {
   }
 }
 
-export async function exchange(
+export function exchange(
   connection: Connection,
   address: string,
   requests: readonly Request[],
   patienceMs: number,
 ): Promise<ServerReply[]> {
+  return exchangeAs(treeOf, connection, address, requests, patienceMs);
+}
+
+export async function exchangeAs<Result>(
+  build: Build<Result>,
+  connection: Connection,
+  address: string,
+  requests: readonly Request[],
+  patienceMs: number,
+): Promise<Result[]> {
   try {
-    return await Promise.all(requests.map((words) => connection.request(words, patienceMs)));
+    return await Promise.all(
+      requests.map((words) => connection.requestAs(build, words, patienceMs)),
+    );
   } catch (error) {
     throw new ConnectionError("LOST", `${address}: ${(error as Error).message}`);
   }

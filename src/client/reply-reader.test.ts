@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ProtocolError, ReplyReader, type ServerReply } from "./reply-reader.ts";
+import { ProtocolError } from "../base/element-reader.ts";
+import { ReplyReader, type ServerReply } from "./reply-reader.ts";
 
 /** Short forms: text with its mark, null, arrays with their mark first. */
 function short(reply: ServerReply): unknown {

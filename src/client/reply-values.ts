@@ -1,4 +1,6 @@
 /** Reads values out of replies. A missing or differently shaped reply reads as empty. */
+import { type Reading, ReplyDecoder } from "../api/reply-decoder.ts";
+import { NO_REPLY } from "../base/element-reader.ts";
 import { ReplyError } from "./client-errors.ts";
 import type { ServerReply } from "./reply-reader.ts";
 
@@ -53,20 +55,14 @@ export function checked(reply: ServerReply): ServerReply {
   return reply;
 }
 
-/** A reply as the embedded store's `callBuffer` returns it. An error becomes a value too. */
-export function valueOf(reply: ServerReply): unknown {
-  if (reply.mark === "nil") return null;
-  if ("items" in reply) {
-    const items = reply.items.map(valueOf);
-    if (reply.mark !== "%") return items;
-    return new Map(
-      Array.from({ length: items.length / 2 }, (_, i) => [items[2 * i], items[2 * i + 1]]),
-    );
+/** Shared by all calls, since decoding never yields. */
+const decoder = new ReplyDecoder((text) => new ReplyError(text));
+
+/** The value of the whole reply at `start`, as the embedded store would return it. */
+export function valueOf(bytes: Buffer, start: number, reading: Reading): unknown {
+  try {
+    return reading(decoder.open(bytes, start));
+  } finally {
+    decoder.open(NO_REPLY);
   }
-  if (reply.mark === "$" || reply.mark === "+" || reply.mark === "=") return bytesOf(reply);
-  const text = stringOf(reply);
-  if (reply.mark === "-") return new ReplyError(text);
-  if (reply.mark === "#") return text === "t";
-  if (reply.mark === ",") return Number(text.replace("inf", "Infinity"));
-  return reply.mark === ":" && Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text);
 }

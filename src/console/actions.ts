@@ -1,7 +1,7 @@
 /** What a visitor can have done: single commands, and the cluster tool's plans. */
 import { fromBinary, toBinary } from "../base/bytes.ts";
 import { livePrimaries, type Member, memberById, type View } from "../client/cluster-view.ts";
-import { blocks, CommandInfo, type Info, keysOf, STATEFUL } from "../client/command-info.ts";
+import { blocks, CommandInfo, type Info, keysOf } from "../client/command-info.ts";
 import type { Peers } from "../client/peers.ts";
 import { itemsOf, stringOf } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
@@ -67,7 +67,7 @@ export async function runCommand(
   const info = new CommandInfo(await peers.call(view.seed, "COMMAND", "INFO", words[0]!)).of(words);
   if (info.marks.size === 0)
     throw new Denial(STATUS.bad, `The server does not know ${info.name.replace("|", " ")}.`);
-  if (STATEFUL.test(info.name) || blocks(info, words))
+  if (info.isStateful || blocks(info, words))
     throw new Denial(STATUS.bad, "This command needs a connection that lasts: use zerohop cli.");
   checkCommand(info, rights, confirmed);
   const [key] = keysOf(info, words);

@@ -4,7 +4,7 @@
  */
 import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
 import { type Access, Peers } from "../client/peers.ts";
-import type { ServerReply } from "../client/reply-reader.ts";
+import { type ServerReply, treeOf } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, pairsOf, stringOf } from "../client/reply-values.ts";
 import { nowMs, repeat, unixMs } from "../env/client-time.ts";
 import { CLIENT_NAME } from "./feed/chronicle.ts";
@@ -66,7 +66,7 @@ class LiveView {
     heard: (reply: ServerReply) => void,
   ): Promise<void> {
     const connection = await this.#peers.open(address);
-    connection.onPush = heard;
+    connection.onPush = (bytes, start) => heard(treeOf(bytes, start));
     checked(await connection.request(words, PATIENCE_MS));
     void connection.ended.then(() => this.close(`The connection to ${name} has ended.`));
   }

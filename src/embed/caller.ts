@@ -48,12 +48,12 @@ export class Caller {
     return this.reader.integer();
   }
 
-  /** Runs a command and returns its reply, with Buffers for strings if `asBuffers`. */
-  reply(name: CommandName, asBuffers: boolean, words: readonly Word[]): unknown {
+  /** Runs a command, and returns the reader that has its reply. */
+  send(name: CommandName, words: readonly Word[]): ReplyReader {
     this.begin(name);
     for (const word of words) this.request.add(word);
     this.run();
-    return this.reader.value(asBuffers);
+    return this.reader;
   }
 
   /** Runs the request that was built, and leaves its reply in the reader. */

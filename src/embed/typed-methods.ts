@@ -30,14 +30,14 @@ type FastPaths = { [Name in keyof Methods]?: (this: Self, ...args: never[]) => u
 const IDS = new Map(METHOD_NAMES.map((name) => [name, commandName(CODECS[name].command)]));
 
 function methodOf(own: Caller, name: MethodName): Method {
-  const { asBuffers, decode, encode } = CODECS[name];
+  const { encode, read } = CODECS[name];
   const id = IDS.get(name)!;
   const arity = arityOf(name);
   return function (...given) {
     const args = ownArguments(name, given);
     const words = encode(...args);
     if (args.length > arity) checkSurplus(name, args);
-    return decode((this?.caller ?? own).reply(id, asBuffers, words) as never, args);
+    return (this?.caller ?? own).send(id, words).read(read, args);
   };
 }
 

@@ -1,5 +1,6 @@
 /** Replies of RESP2 as the body of a response: JSON, or events. */
-import { ARRAY, BULK, ElementReader, ERROR, INTEGER, itemsOf, textOf } from "./replies.ts";
+import { ARRAY, BULK, ElementReader, ERROR, INTEGER } from "../base/element-reader.ts";
+import { itemsOf, textOf } from "./replies.ts";
 
 const OK: Buffer = Buffer.from("+OK\r\n");
 /** About the length of a piece of JSON. A multiple of 3, so that pieces of base64 can be joined. */
@@ -33,11 +34,11 @@ export function resultJson(reply: Buffer, isBase64: boolean): Iterable<string> {
 }
 
 function* valueJson(reply: Buffer, isBase64: boolean): Generator<string> {
-  const reader = new ElementReader();
+  const reader = new ElementReader().open(reply);
   /** For each array that is open, the elements that it lacks. */
   const open: number[] = [];
   let json = '{"result":';
-  while (reader.read(reply)) {
+  while (reader.read()) {
     if (reader.mark === ARRAY && reader.count > 0) {
       open.push(reader.count);
       json += "[";

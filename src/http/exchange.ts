@@ -1,11 +1,12 @@
 /** One request whose commands run: gathers their replies, and writes the response. */
 
+import { ARRAY, ERROR } from "../base/element-reader.ts";
 import type { HttpHeaders, HttpResponse } from "../env/sockets/http/link-http.ts";
 import { REST_HEARTBEAT_MS } from "../limits.ts";
 import { errorJson, eventText, PIECE_BYTES, resultJson, resultsJson } from "./encoding.ts";
 import { LongBody } from "./long-body.ts";
 import { Refusal } from "./refusal.ts";
-import { ARRAY, ERROR, itemsOf } from "./replies.ts";
+import { itemsOf } from "./replies.ts";
 import { HAS_NULL, type Job, type Words } from "./request.ts";
 import type { RestSession } from "./session.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ReplySplitter } from "../base/reply-splitter.ts";
 import { PIECE_BYTES, resultJson, resultsJson } from "./encoding.ts";
-import { ReplySplitter } from "./replies.ts";
 
 const REPLIES = new Map([
   ["+OK\r\n", '{"result":"OK"}'],
@@ -18,7 +18,7 @@ test("replies are found in pieces of any length, and become JSON", () => {
     const found = new Map<string, string>();
     for (let at = 0; at < bytes.length; at += length) {
       splitter.push(bytes.subarray(at, at + length));
-      for (let reply = splitter.next(); reply !== null; reply = splitter.next())
+      for (let reply = splitter.take(); reply !== null; reply = splitter.take())
         found.set(String(reply), [...resultJson(reply, false)].join(""));
     }
     assert.deepEqual(found, REPLIES, `pieces of ${length}`);

@@ -4,6 +4,7 @@
  */
 
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
+import { ReplySplitter } from "../base/reply-splitter.ts";
 import type { Link } from "../env/env.ts";
 import { feedInput } from "../env/sockets/buffers/feed-input.ts";
 import { soon } from "../env/system.ts";
@@ -13,7 +14,7 @@ import { LIMITS, SMALL_BYTES } from "../server/session/memory-pressure.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { NOT_LOOPBACK } from "./access.ts";
 import { Refusal } from "./refusal.ts";
-import { ReplySplitter, textOf } from "./replies.ts";
+import { textOf } from "./replies.ts";
 import type { Words } from "./request.ts";
 
 export type SessionEvents = {
@@ -73,7 +74,7 @@ export class RestSession implements Link {
     this.client = server.connect(this, -1, false);
     this.isDeliveryDue = false;
     if (this.client === null) {
-      this.ending = refusalOf(this.replies.next());
+      this.ending = refusalOf(this.replies.take());
     } else if (server.context.cluster === null) {
       // A replica then serves reads, and names its primary for a write.
       this.client.takesRedirects = true;
@@ -128,7 +129,7 @@ export class RestSession implements Link {
     const { events, replies } = this;
     // A stream has no end to count to, so each of its turns has the whole room.
     if (this.isStreaming) this.room = REST_REPLY_BYTES_MAX;
-    for (let reply = replies.next(); reply !== null; reply = replies.next()) events.reply(reply);
+    for (let reply = replies.take(); reply !== null; reply = replies.take()) events.reply(reply);
     this.isDeliveryDue = false;
     if (this.client !== null && events.unsent() > 0) {
       // The replies are output now.

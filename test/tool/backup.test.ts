@@ -4,9 +4,10 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { join } from "node:path";
 import { after, before, beforeEach, describe, test } from "node:test";
 import { Peers } from "../../src/client/peers.ts";
-import { bytesOf, itemsOf, stringOf, valueOf } from "../../src/client/reply-values.ts";
+import { bytesOf, itemsOf, stringOf } from "../../src/client/reply-values.ts";
 import { slotOf } from "../../src/client/routing/directory.ts";
 import { startCluster, startServer, type TestCluster } from "../../src/entries/testing.ts";
+import { valueOf } from "../../src/testing/exchange.ts";
 import { SyncReply } from "../../src/tool/cluster/backup/download.ts";
 import { eventually } from "../client/load.ts";
 import { addressOf, clusterTool, startNode } from "../cluster/nodes.ts";
@@ -141,10 +142,10 @@ describe("from 3 primaries to 4", () => {
     assert.deepEqual(await contents(target.nodes), await contents(source.nodes));
     for (const key of ["hash", "small-hash"]) {
       const times = await routed(target.nodes[0]!, "HPEXPIRETIME", key, "FIELDS", "1", "a");
-      assert.deepEqual(times, [Number(FAR)]);
+      assert.deepEqual(times, [String(FAR)]);
     }
     for (const node of target.nodes)
-      assert.equal(valueOf(await call(node, "FCALL", "seven", "0")), 7);
+      assert.equal(valueOf(await call(node, "FCALL", "seven", "0")), "7");
   });
 
   test("an interrupted restore goes on, and keeps what was written since", async () => {

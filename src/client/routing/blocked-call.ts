@@ -1,9 +1,11 @@
 /** Commands that block. Each borrows a connection, so that it delays no other call. */
+
+import { ElementReader, ERROR } from "../../base/element-reader.ts";
 import { later, nowMs, sleep } from "../../env/client-time.ts";
 import { ConnectionError, closedError } from "../client-errors.ts";
 import type { Connection } from "../connection.ts";
-import { exchange, type Peers, type Request } from "../peers.ts";
-import type { ServerReply } from "../reply-reader.ts";
+import { exchangeAs, type Peers, type Request } from "../peers.ts";
+import { treeOf } from "../reply-reader.ts";
 import { type LatePops, pushOf } from "./late-pops.ts";
 
 export type Blocking = {
@@ -15,6 +17,10 @@ export type Blocking = {
 
 /** The pauses after each CLIENT UNBLOCK, in case the command has yet to arrive. */
 const UNBLOCK_PAUSES_MS = [10, 20, 40, 80, 160];
+
+function viewOf(bytes: Buffer, start: number, end: number): Buffer {
+  return bytes.subarray(start, end);
+}
 
 export class BlockedCalls {
   readonly #timeoutMs: number;
@@ -41,7 +47,7 @@ export class BlockedCalls {
     address: string,
     requests: readonly Request[],
     { isRead, blockMs, signal }: Blocking,
-  ): Promise<ServerReply[]> {
+  ): Promise<Buffer[]> {
     const throwIfAborted = (): void => {
       signal?.throwIfAborted();
       if (this.#isEnding) throw closedError();
@@ -62,14 +68,14 @@ export class BlockedCalls {
       signal?.addEventListener("abort", abort);
       this.#aborts.add(abort);
       const sentAt = witnesses.now;
-      const answer = exchange(connection, address, requests, blockMs + this.#timeoutMs);
-      const replies = await new Promise<ServerReply[]>((resolve, reject) => {
+      const answer = exchangeAs(viewOf, connection, address, requests, blockMs + this.#timeoutMs);
+      const replies = await new Promise<Buffer[]>((resolve, reject) => {
         answer.then(resolve, reject);
         if (pushOf(requests[at]!) === null) return;
         connection.onSilence = ({ message }) => {
           phase = "late";
           if (connection.isTrusted) peers.distrust(address);
-          const late = answer.then((all) => all[at]!);
+          const late = answer.then((all) => treeOf(all[at]!));
           void this.#latePops.expect(connection, requests[at]!, late);
           reject(new ConnectionError("LOST", `${address}: ${message}`));
         };
@@ -77,9 +83,10 @@ export class BlockedCalls {
         throwIfAborted();
         throw error;
       });
-      const { mark } = replies[at]!;
-      if (mark === "nil") throwIfAborted();
-      else if (mark !== "-" && !isRead) witnesses.popped(connection, sentAt);
+      const result = new ElementReader().open(replies[at]!);
+      result.read();
+      if (result.isNil) throwIfAborted();
+      else if (result.mark !== ERROR && !isRead) witnesses.popped(connection, sentAt);
       return replies;
     } finally {
       connection.onSilence = null;

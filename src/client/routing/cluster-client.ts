@@ -9,13 +9,16 @@ import {
   type Page,
   type PreparedCall,
   prepare,
+  prepareAny,
   SCAN_NAMES,
   withCursor,
 } from "../../api/methods.ts";
+import { AS_BUFFERS, AS_TEXT, type ReplyDecoder } from "../../api/reply-decoder.ts";
 import { checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
 import type { Many, Text, Value, Word } from "../../api/words.ts";
 import { checkWord, isUint8Array, listOf, scriptWords } from "../../api/words.ts";
+import { ERROR } from "../../base/element-reader.ts";
 import { ReplyError } from "../client-errors.ts";
 import { settingsOf } from "./client-settings.ts";
 import type {
@@ -72,7 +75,7 @@ class Queue {
   }
 
   call(...words: Word[]): this {
-    this.#calls.push({ words: valid(words), decode: withText });
+    this.#calls.push(prepareAny(valid(words)));
     return this;
   }
 
@@ -85,7 +88,7 @@ class Queue {
   }
 
   runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): this {
-    this.#calls.push({ words: valid(scriptWords(source, keys, args)), decode: withText });
+    this.#calls.push(prepareAny(valid(scriptWords(source, keys, args))));
     return this;
   }
 
@@ -94,14 +97,25 @@ class Queue {
     const commands = calls.map(({ words }) => words);
     const how = { isAtomic: true, watch: this.#watch };
     const sender = this.#sender;
-    const values = (await sender.router.admit(() => sender.send(commands, how))) as
-      | unknown[]
-      | null;
-    if (values === null) return null;
-    const error = values.find((value) => value instanceof ReplyError);
+    const send = async (): Promise<unknown> => {
+      try {
+        return await sender.send(commands, (reply) => resultsOf(calls, reply), how);
+      } finally {
+        if (how.watch !== undefined) sender.watches.end(how.watch);
+      }
+    };
+    const results = (await sender.router.admit(send)) as unknown[] | null;
+    const error = results?.find((result) => result instanceof ReplyError);
     if (error !== undefined) throw error;
-    return calls.map((call, i) => call.decode(values[i]));
+    return results;
   }
+}
+
+/** The reply of EXEC, with the errors of single commands as values. */
+function resultsOf(calls: readonly PreparedCall[], reply: ReplyDecoder): unknown[] | null {
+  reply.readValue();
+  if (reply.isNil) return null;
+  return calls.map(({ read }) => (reply.bytes[reply.at] === ERROR ? AS_TEXT : read)(reply));
 }
 
 export interface ClientSession extends RemoteMethods, BlockingMethods {}
@@ -113,10 +127,12 @@ export class ClientSession {
 
   static {
     const sending = (name: MethodName) =>
-      async function (this: ClientSession, ...args: unknown[]) {
-        const { words, decode } = prepare(name, args);
-        checkSurplus(name, args);
-        return decode(await this.#admit((sender) => sender.spread(words)));
+      function (this: ClientSession, ...args: unknown[]) {
+        return this.#start((sender) => {
+          const call = prepare(name, args);
+          checkSurplus(name, args);
+          return sender.spread(call);
+        });
       };
     const iterating = (name: MethodName) =>
       async function* (this: ClientSession, ...args: unknown[]) {
@@ -128,7 +144,7 @@ export class ClientSession {
         } while (cursor !== "0");
       };
     const blocking = blockingMethods<ClientSession>((session, words, signal) =>
-      session.#admit((sender) => sender.send([valid(words)], { signal })),
+      session.#admit((sender) => sender.send([valid(words)], AS_BUFFERS, { signal })),
     );
     const rejecting = (method: (...args: unknown[]) => unknown) =>
       async function (this: ClientSession, ...args: unknown[]) {
@@ -159,19 +175,29 @@ export class ClientSession {
     return this.#sender.router.admit(() => call(this.#sender));
   }
 
+  /** Like `#admit`, for a call that `quit` waits for anyway. It adds no promise of its own. */
+  #start(call: (sender: Sender) => Promise<unknown>): Promise<unknown> {
+    try {
+      this.#sender.router.assertOpen();
+      return call(this.#sender);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
   /** Sends any command to the node that serves `key`. */
-  async call(key: Text, ...words: Word[]): Promise<unknown> {
-    return withText(await this.callBuffer(key, ...words));
+  call(key: Text, ...words: Word[]): Promise<unknown> {
+    return this.#start((sender) => sender.send([valid(words)], AS_TEXT, { key }));
   }
 
   /** Like `call`, with Buffers for strings. */
-  async callBuffer(key: Text, ...words: Word[]): Promise<unknown> {
-    return this.#admit((sender) => sender.send([valid(words)], { key }));
+  callBuffer(key: Text, ...words: Word[]): Promise<unknown> {
+    return this.#start((sender) => sender.send([valid(words)], AS_BUFFERS, { key }));
   }
 
   /** Sends a command to one node: the one that serves its keys, if it has any. */
-  async callAny(...words: Word[]): Promise<unknown> {
-    return withText(await this.#admit((sender) => sender.send([valid(words)])));
+  callAny(...words: Word[]): Promise<unknown> {
+    return this.#start((sender) => sender.send([valid(words)], AS_TEXT));
   }
 
   /** Sends a command to every primary, and returns their replies by address. */
@@ -181,13 +207,14 @@ export class ClientSession {
   }
 
   /** Runs a Lua script by its hash, and sends the source only where it may be missing. */
-  async runScript(
+  runScript(
     source: string,
     keys: readonly Text[] = [],
     args: readonly Word[] = [],
   ): Promise<unknown> {
-    const rest = valid(scriptWords(source, keys, arrayOf(args))).slice(2);
-    return withText(await this.#admit((sender) => sender.runScript(source, rest)));
+    return this.#start((sender) =>
+      sender.runScript(valid(scriptWords(source, keys, arrayOf(args)))),
+    );
   }
 
   multi(): ClientTransaction {

@@ -29,7 +29,15 @@ export function bytesOfWord(word: Word): Uint8Array {
   return typeof word === "object" ? word : Buffer.from(String(word));
 }
 
+/** Holds a short key's bytes while its slot is computed. */
+const keyBytes = new Uint8Array(256);
+
 export function slotOf(key: Word): number {
+  if (typeof key === "string" && key.length <= keyBytes.length) {
+    let all = 0;
+    for (let i = 0; i < key.length; i++) all |= keyBytes[i] = key.charCodeAt(i);
+    if (all < 128) return keySlot(keyBytes, 0, key.length);
+  }
   const bytes = bytesOfWord(key);
   return keySlot(bytes, 0, bytes.length);
 }
@@ -89,9 +97,9 @@ export class Directory {
   }
 
   scopeOf(key: Word): { address: string } | undefined {
-    return this.scopes.find(({ prefix }) =>
-      prefix.equals(bytesOfWord(key).subarray(0, prefix.length)),
-    );
+    if (this.scopes.length === 0) return undefined;
+    const bytes = bytesOfWord(key);
+    return this.scopes.find(({ prefix }) => prefix.every((byte, i) => byte === bytes[i]));
   }
 
   /** With scopes, the member that writes a key. */

@@ -1,9 +1,11 @@
 /** The connections that carry all of a client's subscriptions, one for each node. */
+
+import { AS_TEXT } from "../../api/reply-decoder.ts";
 import { unixMs } from "../../env/client-time.ts";
 import type { Connection } from "../connection.ts";
 import { exchange, type Peers } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
-import { checked, itemsOf, stringOf } from "../reply-values.ts";
+import { checked, valueOf } from "../reply-values.ts";
 
 export type Verb = "subscribe" | "psubscribe" | "ssubscribe";
 
@@ -38,7 +40,8 @@ export class PushLine {
     this.#connection = connection;
     this.#patienceMs = patienceMs;
     // One step late, like a confirmation in `join`, so that both keep the server's order.
-    connection.onPush = (push) => void Promise.resolve(push).then((each) => this.#heard(each));
+    connection.onPush = (bytes, start) =>
+      void Promise.resolve(valueOf(bytes, start, AS_TEXT)).then((push) => this.#heard(push));
     void connection.ended.then(() => {
       for (const key of this.#topics.keys()) this.#lose(key);
     });
@@ -99,8 +102,9 @@ export class PushLine {
     checked(await this.request(...words));
   }
 
-  #heard(push: ServerReply): void {
-    const [kind = "", name, ...rest] = itemsOf(push).map(stringOf);
+  #heard(push: unknown): void {
+    if (!Array.isArray(push)) return;
+    const [kind = "", name, ...rest] = push.map(String);
     if (kind === "sunsubscribe") this.#lose(`ssubscribe ${name}`);
     if (!kind.endsWith("message")) return;
     const topic = this.#topics.get(`${kind.replace("message", "subscribe")} ${name}`);

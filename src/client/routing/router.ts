@@ -1,57 +1,19 @@
-/**
- * Takes one command or transaction to the node that serves it. It tries again only if the command
- * certainly did not run, or only reads: a write whose connection is lost is never sent twice.
- */
+/** Knows where a call goes, and what a failure of it means. `call.ts` has the steps of a call. */
+
+import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { nowMs, repeat, within } from "../../env/client-time.ts";
 import { normalAddress } from "../addresses.ts";
-import { ConnectionError, closedError, ReplyError, refusalIn } from "../client-errors.ts";
-import { lowerWord, provesWrite, type Timeout } from "../command-info.ts";
-import { type Connection, errorOf, type Word } from "../connection.ts";
-import { exchange, Peers, type Request } from "../peers.ts";
-import type { ServerReply } from "../reply-reader.ts";
-import { checked, itemsOf, stringOf } from "../reply-values.ts";
-import { BackOff } from "./back-off.ts";
+import { ConnectionError, closedError } from "../client-errors.ts";
+import { lowerWord } from "../command-info.ts";
+import { Peers } from "../peers.ts";
 import { BlockedCalls } from "./blocked-call.ts";
+import { Call, type Errand, type Target } from "./call.ts";
 import type { ClientSettings } from "./client-settings.ts";
 import { Directory, isDialable, slotOf } from "./directory.ts";
 import { LatePops } from "./late-pops.ts";
 import { PushLines } from "./push-lines.ts";
 import { SentScripts } from "./sent-scripts.ts";
 import { WriteWaits } from "./write-waits.ts";
-
-/** A session's last write to a slot. Without a token, only the primary is sure to have it. */
-export type Written = { token: string | null };
-
-export type Errand = {
-  /** One command, or a transaction from MULTI to EXEC. */
-  readonly requests: readonly Request[];
-  /** Null if any node will do. */
-  readonly slot: number | null;
-  readonly key?: Word | undefined;
-  readonly isRead: boolean;
-  /** Whether WAIT must count it. A command such as PING is neither a read nor a write. */
-  readonly mayWrite?: boolean;
-  /** For a command that blocks: what it waits for. */
-  readonly awaits?: "data" | "writes" | undefined;
-  /** For a wait for data: where its timeout is. */
-  readonly timeout?: Timeout | null | undefined;
-  /** For an EVAL that may go as EVALSHA: the hash of its script. */
-  readonly hash?: string | undefined;
-  /** For how long it is retried, if less than the client's timeout. */
-  readonly retryMs?: number | undefined;
-  /** Ends a wait for data. */
-  readonly signal?: AbortSignal | undefined;
-  /** Told which node has answered. */
-  readonly answeredBy?: ((address: string) => void) | undefined;
-  readonly prefersReplica?: boolean;
-  /** A write fills this in; a read must see it. */
-  readonly written?: Written | undefined;
-};
-
-type Target = { readonly address: string; readonly kind: "primary" | "replica" | "importer" };
-
-/** A connection that belongs to one caller, because it holds that caller's state. */
-export type Pinned = { readonly connection: Connection; readonly target: Target };
 
 /** Refusals that pass by themselves, and those that mean that the directory is out of date. */
 const PASSING = /^(TRYAGAIN|QUIESCED) /;
@@ -62,8 +24,6 @@ const DEMOTED = /^READONLY |^UNBLOCKED .*state changed/;
 const REDIRECT = /^(?:(MOVED|ASK) (\d+)|MISDIRECTED writer is) (\S*:\d+)$/;
 /** An error from inside a script, which may have written before it. A replica has not. */
 const MID_SCRIPT = /^(?!READONLY).* script: /;
-/** Other reads queue behind REPL WAIT, so the primary is asked instead of waiting for long. */
-const CATCH_UP_MS = 100;
 const STALL_MS = 1000;
 const SUSPECT_MS = 5000;
 const REFRESH_PATIENCE_MS = 5000;
@@ -72,36 +32,17 @@ const REDIAL_MS = 200;
 /** No node redirects PUBLISH, not even a removed one. So a publisher checks the map this often. */
 const PUBLISH_CHECK_MS = 2000;
 
-/** Infinity for a timeout of 0. The server refuses a malformed one at once. */
-function blockMsOf({ requests, timeout }: Errand): number {
-  const ms = timeout ? Number(lowerWord(requests[0]![timeout.at])) * timeout.unitMs : 0;
-  return ms > 0 ? ms : Infinity;
-}
-
-/** The errand of a blocking command, with another timeout. */
-function blockingFor(errand: Errand, ms: number): Errand {
-  const { at, unitMs } = errand.timeout!;
-  return { ...errand, requests: [errand.requests[0]!.with(at, Math.ceil(ms) / unitMs)] };
-}
-
-function hasWritten(requests: readonly Request[], replies: readonly ServerReply[]): boolean {
-  const first = requests.findIndex(([name]) => name === "MULTI") + 1;
-  if (first === 0) return requests.some((words, i) => provesWrite(words, replies[i]));
-  const results = itemsOf(replies[requests.findIndex(([name]) => name === "EXEC")]);
-  return results.some((reply, i) => provesWrite(requests[first + i]!, reply));
-}
-
 export class Router {
   readonly peers: Peers;
   readonly directory: Directory;
   readonly pushLines: PushLines;
   readonly timeoutMs: number;
   readonly scripts: SentScripts = new SentScripts();
-  readonly #blockedCalls: BlockedCalls;
-  readonly #writeWaits: WriteWaits;
+  readonly blockedCalls: BlockedCalls;
+  readonly writeWaits: WriteWaits;
+  readonly redirectsMax: number;
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
-  readonly #redirectsMax: number;
   readonly #stopWatching: () => void;
   #turn = 0;
   #redialedMs = -Infinity;
@@ -114,7 +55,7 @@ export class Router {
 
   constructor(options: ClientSettings) {
     this.timeoutMs = options.timeoutMs;
-    this.#redirectsMax = options.retries;
+    this.redirectsMax = options.retries;
     this.peers = new Peers(options, this.timeoutMs, [["HELLO", 3]]);
     this.#readers = new Peers(options, this.timeoutMs, [["HELLO", 3], ["READONLY"]]);
     // The copy inherits the getter of `tls`.
@@ -124,11 +65,14 @@ export class Router {
       options.seeds,
     );
     this.pushLines = new PushLines(this.peers, this.timeoutMs);
-    this.#writeWaits = new WriteWaits(this.peers, this.directory, this.timeoutMs);
+    this.writeWaits = new WriteWaits(this.peers, this.directory, this.timeoutMs);
     const latePops = new LatePops((words, key) =>
-      this.run({ requests: [words], slot: slotOf(key), key, isRead: false, mayWrite: true }),
+      this.run(
+        { requests: [words], slot: slotOf(key), key, isRead: false, mayWrite: true },
+        AS_TEXT,
+      ),
     );
-    this.#blockedCalls = new BlockedCalls(this.timeoutMs, latePops, this.directory);
+    this.blockedCalls = new BlockedCalls(this.timeoutMs, latePops, this.directory);
     this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
   }
 
@@ -150,7 +94,7 @@ export class Router {
     }
   }
 
-  #choose({ slot, key, prefersReplica, written }: Errand, isFirst: boolean): Target {
+  choose({ slot, key, prefersReplica, written }: Errand, isFirst: boolean): Target {
     const { shards, suspects, informant } = this.directory;
     const scope = key === undefined ? undefined : this.directory.scopeOf(key);
     const shard =
@@ -164,58 +108,12 @@ export class Router {
     return { address: scope?.address ?? shard?.primary ?? informant, kind: "primary" };
   }
 
-  /** Returns the last reply. Throws the first error, which is the cause of a later EXECABORT. */
-  async #attempt(
-    errand: Errand,
-    { address, kind }: Target,
-    pinned: Connection | null = null,
-  ): Promise<ServerReply> {
-    const { requests, isRead, awaits, signal, written } = errand;
-    if (awaits === "writes") return checked(await this.#writeWaits.send(address, requests[0]!));
-    const all = [...requests];
-    if (kind === "importer") all.unshift(["ASKING"]);
-    if (kind === "replica" && written?.token)
-      all.unshift(["REPL", "WAIT", written.token, "TIMEOUT", CATCH_UP_MS]);
-    const wantsToken = written !== undefined && !isRead;
-    if (wantsToken) all.push(["REPL", "TOKEN"]);
-    const peers = kind === "replica" ? this.#readers : this.peers;
-    const send = (connection: Connection) => this.#exchange(connection, address, all, errand);
-    const replies = await (awaits === "data"
-      ? this.#blockedCalls.send(peers, address, all, { isRead, signal, blockMs: blockMsOf(errand) })
-      : pinned
-        ? send(pinned)
-        : peers.withShared(address, send));
-    const token = wantsToken ? replies.pop() : undefined;
-    const error = replies.find(({ mark }) => mark === "-");
-    if (error !== undefined) throw new ReplyError(refusalIn(stringOf(error)));
-    if (token?.mark === "$") written!.token = stringOf(token);
-    errand.answeredBy?.(address);
-    return replies.at(-1)!;
-  }
-
-  async #exchange(
-    connection: Connection,
-    address: string,
-    requests: readonly Request[],
-    { hash, mayWrite }: Errand,
-  ): Promise<ServerReply[]> {
-    if (!mayWrite) return exchange(connection, address, requests, this.timeoutMs);
-    const witnesses = this.peers.witnessesAt(address);
-    const sentAt = witnesses.begin(connection);
-    const sent = hash === undefined ? requests : this.scripts.shorten(connection, hash, requests);
-    let replies: ServerReply[] = [];
-    try {
-      replies = await exchange(connection, address, sent, this.timeoutMs);
-      const error = hash === undefined ? null : replies.map(errorOf).find(Boolean);
-      if (error) this.scripts.refused(connection, hash!, error);
-      return replies;
-    } finally {
-      witnesses.end(connection, sentAt, hasWritten(sent, replies));
-    }
+  peersOf({ kind }: Target): Peers {
+    return kind === "replica" ? this.#readers : this.peers;
   }
 
   /** Notes what a redirect teaches, and returns where it leads. */
-  #redirect(errand: Errand, { message }: Error, from: Target): Target | null {
+  redirect(errand: Errand, { message }: Error, from: Target): Target | null {
     const [, kind, slot, place] = REDIRECT.exec(message) ?? [];
     if (place === undefined || !isDialable(place)) return null;
     const address = normalAddress(place, from.address);
@@ -232,7 +130,7 @@ export class Router {
   }
 
   /** Whether the errand may be sent again. Starts a refresh if the directory may be to blame. */
-  #mayRetry(errand: Errand, error: Error, { address, kind }: Target): boolean {
+  mayRetry(errand: Errand, error: Error, { address, kind }: Target): boolean {
     if (error instanceof ConnectionError) {
       if (this.peers.isClosed || error.code === "CLOSED") return false;
       this.directory.suspects.set(address, nowMs());
@@ -250,7 +148,7 @@ export class Router {
     return true;
   }
 
-  #explained(error: Error, { address }: Target): Error {
+  explained(error: Error, { address }: Target): Error {
     const { informant } = this.directory;
     if (
       !(error instanceof ConnectionError) ||
@@ -270,91 +168,33 @@ export class Router {
     void this.directory.confirm(this.peers);
   }
 
-  run(errand: Errand): Promise<ServerReply> {
+  run(errand: Errand, reading: Reading): Promise<unknown> {
     this.#checkMapFor(errand);
-    const blockMs = blockMsOf(errand);
-    if (blockMs === Infinity) {
-      const latestMs = errand.retryMs === undefined ? Infinity : nowMs() + errand.retryMs;
-      return this.#retry(errand, (target) => this.#attempt(errand, target), latestMs);
-    }
-    // A retry waits only for the rest of the timeout.
-    const endMs = nowMs() + blockMs;
-    let rest: Errand | null = null;
-    const attempt = (target: Target): Promise<ServerReply> => {
-      rest = rest === null ? errand : blockingFor(errand, Math.max(1, endMs - nowMs()));
-      return this.#attempt(rest, target);
-    };
-    return this.#retry(errand, attempt, endMs + this.timeoutMs);
+    return new Call(this, errand, reading, this.choose(errand, true)).start();
   }
 
-  /** Like `run`, on a connection that the caller keeps: to be closed, or given back to `peers`. */
-  pin(errand: Errand): Promise<Pinned> {
-    return this.#retry(errand, async (target) => {
-      const connection = await this.peers.borrowInTurn(target.address);
-      try {
-        await this.#attempt(errand, target, connection);
-      } catch (error) {
-        connection.close();
-        throw error;
-      }
-      return { connection, target };
-    });
-  }
-
-  /** Makes one attempt. A refusal after which `run` would try again is returned, not thrown. */
-  async runPinned(
-    errand: Errand,
-    { connection, target }: Pinned,
-  ): Promise<ServerReply | ReplyError> {
-    try {
-      return await this.#attempt(errand, target, connection);
-    } catch (thrown) {
-      const error = thrown as Error;
-      const mayRetry =
-        this.#redirect(errand, error, target) !== null || this.#mayRetry(errand, error, target);
-      if (mayRetry && error instanceof ReplyError) return error;
-      throw error;
-    }
-  }
-
-  async #retry<Result>(
-    errand: Errand,
-    attempt: (target: Target) => Promise<Result>,
-    latestMs = Infinity,
-  ): Promise<Result> {
-    // A blocking command may wait for any time before its first refusal.
-    let backOff = errand.awaits ? null : new BackOff(this.timeoutMs, latestMs);
-    let target = this.#choose(errand, true);
-    for (let redirects = 0; ; ) {
-      errand.signal?.throwIfAborted();
-      try {
-        return await attempt(target);
-      } catch (thrown) {
-        if (errand.signal?.aborted && thrown === errand.signal.reason) throw thrown;
-        const error = thrown as Error;
-        backOff ??= new BackOff(this.timeoutMs, latestMs);
-        const next = this.#redirect(errand, error, target);
-        if (
-          next === null ? !this.#mayRetry(errand, error, target) : ++redirects > this.#redirectsMax
-        )
-          throw error;
-        // Nodes that point at each other need a moment to agree.
-        if (next === null ? target.kind !== "replica" : redirects > 2)
-          await backOff.pause(this.#explained(error, target));
-        if (next === null) redirects = 0;
-        target = next ?? this.#choose(errand, false);
-      }
-    }
-  }
-
-  /** Runs a call of the application, which `quit` waits for. */
-  async admit<Result>(call: () => Promise<Result>): Promise<Result> {
+  /** Throws once `quit` was called. Calls of the application ask first. */
+  assertOpen(): void {
     if (this.#quitting !== null) throw closedError();
+  }
+
+  /** `quit` waits for all that has begun and not ended. */
+  begun(): void {
     this.#pending++;
+  }
+
+  ended(): void {
+    if (--this.#pending === 0) this.#drained();
+  }
+
+  /** Runs a call of the application that has several steps. */
+  async admit<Result>(call: () => Promise<Result>): Promise<Result> {
+    this.assertOpen();
+    this.begun();
     try {
       return await call();
     } finally {
-      if (--this.#pending === 0) this.#drained();
+      this.ended();
     }
   }
 
@@ -363,7 +203,7 @@ export class Router {
     if (this.#quitting !== null) return this.#quitting;
     const drained = new Promise<void>((resolve) => (this.#drained = resolve));
     if (this.#pending === 0) this.#drained();
-    this.#blockedCalls.end();
+    this.blockedCalls.end();
     this.#quitting = within(this.timeoutMs, drained).then(() => this.close());
     return this.#quitting;
   }

@@ -1,22 +1,22 @@
 /** Turns commands into errands: finds their keys, and splits those that span slots or nodes. */
-import { sha1Hex } from "../../env/sha1.ts";
+
+import type { PreparedCall } from "../../api/methods.ts";
+import { AS_BUFFERS, AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { ConnectionError, ReplyError } from "../client-errors.ts";
 import {
   blocks,
   CommandInfo,
   type Info,
   keysOf,
-  mayWrite,
-  STATEFUL,
   timeoutIn,
   waitsForWrites,
 } from "../command-info.ts";
 import type { Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
-import { checked, fieldsOf, valueOf } from "../reply-values.ts";
+import { checked, fieldsOf } from "../reply-values.ts";
+import type { Errand, Written } from "./call.ts";
 import { bytesOfWord, slotOf } from "./directory.ts";
-import type { Errand, Router, Written } from "./router.ts";
-import { DENIES_EVAL } from "./sent-scripts.ts";
+import type { Router } from "./router.ts";
 import { type OpenWatch, Watches } from "./watches.ts";
 
 /** What the servers have said about themselves. */
@@ -31,9 +31,13 @@ export type Traits = {
 type Sending = Pick<Errand, "answeredBy" | "hash" | "retryMs" | "signal"> & {
   readonly slot?: number;
   readonly key?: Word;
+  /** A slot that stands for all the keys, if the caller has checked them. */
+  readonly keySlot?: number;
   readonly isAtomic?: boolean;
   readonly watch?: OpenWatch | undefined;
 };
+
+const PLAINLY: Sending = {};
 
 /** Primaries, each with one of its slots. */
 type Holders = [address: string, slot: number][];
@@ -59,6 +63,9 @@ const EVERYWHERE = new Map<string, Merge>([
   ],
 ]);
 
+/** The commands that may go to several nodes. */
+const SPREAD = new Set([...SPLIT, ...EVERYWHERE.keys(), "scan"]);
+
 /** A message waits this long for its scope to get an owner. Then it goes as a plain command. */
 const OWNER_WAIT_MS = 1000;
 
@@ -79,6 +86,13 @@ export async function readTraits({ peers, directory }: Router): Promise<Traits> 
 function awaitedBy(info: Info, words: Request): Errand["awaits"] {
   if (waitsForWrites(info)) return "writes";
   return blocks(info, words) ? "data" : undefined;
+}
+
+function statefulError({ name }: Info): TypeError {
+  const remedy = name === "select" ? "the option db" : "multi(), watch() and subscribe()";
+  return new TypeError(
+    `${name.toUpperCase()} would change a connection that all calls share; see ${remedy}`,
+  );
 }
 
 export class Sender {
@@ -123,33 +137,53 @@ export class Sender {
   }
 
   /** Repeats a call that was refused only because `shard-owners-cross-slot` has changed. */
-  #despiteChange(call: () => Promise<unknown>): Promise<unknown> {
+  async #despiteChange(call: () => Promise<unknown>): Promise<unknown> {
     const { hasOwners, takesCrossSlot } = this.#traits;
     if (!hasOwners) return call();
-    return call().catch(async (error: unknown) => {
-      if (error instanceof ReplyError && error.code === "CROSSSLOT") {
-        await this.#rereadTraits();
-        if (this.#traits.takesCrossSlot !== takesCrossSlot) return call();
-      }
-      throw error;
-    });
+    this.router.begun();
+    try {
+      return await call();
+    } catch (error) {
+      if (!(error instanceof ReplyError && error.code === "CROSSSLOT")) throw error;
+      await this.#rereadTraits();
+      if (this.#traits.takesCrossSlot === takesCrossSlot) throw error;
+      return await call();
+    } finally {
+      this.router.ended();
+    }
   }
 
   /** Sends a typed method's command wherever it must go. */
-  async spread(words: Request): Promise<unknown> {
+  spread(call: PreparedCall): Promise<unknown> {
+    const { words } = call;
     const { name } = this.#traits.commands.of(words);
+    if (!SPREAD.has(name)) return this.send([words], call.read);
+    if (!SPLIT.has(name)) return this.#gather(call, () => this.#askAll(words, name));
+    const byWriter = SPLIT_BY_WRITER.has(name) && this.router.directory.scopes.length > 0;
+    const slot = slotOf(words[1] ?? "");
+    const isWhole = (): boolean =>
+      !byWriter &&
+      (this.#traits.takesCrossSlot || words.every((key, i) => i < 2 || slotOf(key) === slot));
+    if (
+      words.length <= 2 ||
+      (isWhole() && !(this.#traits.hasOwners && this.#traits.takesCrossSlot))
+    )
+      return this.send([words], call.read, { keySlot: slot });
+    const reading = call.asBuffers ? AS_BUFFERS : AS_TEXT;
+    const send = (): Promise<unknown> =>
+      isWhole() ? this.send([words], reading) : this.#split(words, name, byWriter, reading);
+    return this.#gather(call, () => this.#despiteChange(send));
+  }
+
+  /** Decodes a reply that is put together from several. */
+  #gather(call: PreparedCall, send: () => Promise<unknown>): Promise<unknown> {
+    return this.router.admit(send).then(call.decode);
+  }
+
+  async #askAll(words: Request, name: string): Promise<unknown> {
     if (name === "scan") return this.#scan(words);
-    if (SPLIT.has(name) && words.length > 2) {
-      const byWriter = SPLIT_BY_WRITER.has(name) && this.router.directory.scopes.length > 0;
-      return this.#despiteChange(() =>
-        byWriter || !this.#traits.takesCrossSlot
-          ? this.#split(words, name, byWriter)
-          : this.send([words]),
-      );
-    }
-    const merge = EVERYWHERE.get(name);
-    if (merge === undefined) return this.send([words]);
-    return merge([...(await this.#sendToEach(words, () => this.#keyHolders())).values()]);
+    const replies = await this.#sendToEach(words, () => this.#keyHolders());
+    return EVERYWHERE.get(name)!([...replies.values()]);
   }
 
   /** Sends any command to every primary, and returns their replies by address. */
@@ -174,7 +208,10 @@ export class Sender {
     const sendTo = async ([address, slot]: Holders[number]): Promise<[string, unknown]> => {
       if (replies.has(address)) return [address, replies.get(address)];
       let actual = address;
-      const reply = await this.send([words], { slot, answeredBy: (by) => (actual = by) });
+      const reply = await this.send([words], AS_BUFFERS, {
+        slot,
+        answeredBy: (by) => (actual = by),
+      });
       replies.set(actual, reply);
       return [actual, reply];
     };
@@ -191,16 +228,21 @@ export class Sender {
     return this.#traits.sharesKeyspace ? all.slice(0, 1) : all;
   }
 
-  async #split([command, ...keys]: Request, name: string, byWriter: boolean): Promise<unknown> {
-    const groups = new Map<string, number[]>();
+  async #split(
+    [command, ...keys]: Request,
+    name: string,
+    byWriter: boolean,
+    reading: Reading,
+  ): Promise<unknown> {
+    const groups = new Map<string | number, number[]>();
     keys.forEach((key, i) => {
       const slot = this.#traits.takesCrossSlot ? "" : slotOf(key);
-      const group = `${slot} ${byWriter ? this.router.directory.writerOf(key) : ""}`;
+      const group = byWriter ? `${slot} ${this.router.directory.writerOf(key)}` : slot;
       if (groups.get(group)?.push(i) === undefined) groups.set(group, [i]);
     });
     const places = [...groups.values()];
     const values = await Promise.all(
-      places.map((group) => this.send([[command!, ...group.map((i) => keys[i]!)]])),
+      places.map((group) => this.send([[command!, ...group.map((i) => keys[i]!)]], reading)),
     );
     if (name !== "mget") return total(values);
     const found = values.flat();
@@ -222,7 +264,7 @@ export class Sender {
     if (here === undefined) return [Buffer.from("0"), []];
     const [address, slot] = here;
     const [page] = await Promise.all([
-      this.send([[command!, address === scanned ? cursor! : 0, ...options]], { slot }),
+      this.send([[command!, address === scanned ? cursor! : 0, ...options]], AS_BUFFERS, { slot }),
       String(given) === "0" && !directory.isCluster && directory.confirm(peers),
     ]);
     const [next, keys] = page as Buffer[];
@@ -231,13 +273,10 @@ export class Sender {
     return [Buffer.from(isOver ? String(following?.[1] ?? 0) : `${slot}/${next}/${address}`), keys];
   }
 
-  runScript(source: string, rest: Request): Promise<unknown> {
-    const hash = sha1Hex(Buffer.from(source));
-    return this.send([["EVAL", source, ...rest]], { hash }).catch((error: Error) => {
-      if (error.message.startsWith("NOSCRIPT ")) return this.send([["EVAL", source, ...rest]]);
-      if (DENIES_EVAL.test(error.message)) return this.send([["EVALSHA", hash, ...rest]]);
-      throw error;
-    });
+  /** Takes the words of an EVAL. */
+  runScript(words: Request): Promise<unknown> {
+    const hash = this.router.scripts.hashOf(words[1] as string);
+    return this.send([words], AS_TEXT, { hash });
   }
 
   /**
@@ -257,19 +296,20 @@ export class Sender {
       }
       if (receivers !== null) return receivers;
     }
-    return (await this.send([words], how)) as number;
+    return (await this.send([words], AS_TEXT, how)) as number;
   }
 
   /** Null if the script has not run. */
   async #publishByScript([command, ...args]: Request, key: Word): Promise<number | null> {
     const source = `return redis.call('${command}', ARGV[1], ARGV[2])`;
-    const how = { hash: sha1Hex(Buffer.from(source)), retryMs: OWNER_WAIT_MS };
+    const how = { hash: this.router.scripts.hashOf(source), retryMs: OWNER_WAIT_MS };
     try {
-      return (await this.send([["EVAL", source, 1, key, ...args]], how)) as number;
+      return (await this.send([["EVAL", source, 1, key, ...args]], AS_TEXT, how)) as number;
     } catch (error) {
       if (error instanceof ConnectionError && error.code === "UNREACHABLE") return null;
       if (!(error instanceof ReplyError)) throw error;
-      if (error.code === "NOPERM") this.#isDeniedScript = true;
+      // NOSCRIPT answers the EVALSHA that follows a denied EVAL.
+      if (error.code === "NOPERM" || error.code === "NOSCRIPT") this.#isDeniedScript = true;
       return null;
     }
   }
@@ -309,57 +349,63 @@ export class Sender {
     return this.watches.begin(keys, slots);
   }
 
-  /** Sends commands to one node: that of `slot`, of `key`, or else of their first key. */
-  async send(commands: readonly Request[], how: Sending = {}): Promise<unknown> {
-    const { watch } = how;
-    const run = async () => valueOf(await this.router.run(this.#errandOf(commands, how)));
-    if (watch === undefined) return this.#despiteChange(run);
-    try {
-      return await this.watches.exec(watch, this.#errandOf(commands, how));
-    } finally {
-      this.watches.end(watch);
+  /**
+   * Sends commands to one node: that of `slot`, of `key`, or else of their first key. Throws at once
+   * if they cannot go to one.
+   */
+  send(commands: readonly Request[], reading: Reading, how: Sending = PLAINLY): Promise<unknown> {
+    const infos: Info[] = [];
+    const keys = how.key === undefined ? [] : [how.key];
+    for (const words of commands) {
+      const info = this.#traits.commands.of(words);
+      if (info.isStateful) throw statefulError(info);
+      if (info.name !== "migrate") keysOf(info, words, keys);
+      infos.push(info);
     }
+    const slots = how.keySlot === undefined ? keys.map(slotOf) : [how.keySlot];
+    const { watch } = how;
+    if (watch !== undefined)
+      return this.watches.exec(watch, this.#errandOf(commands, how, infos, keys, slots), reading);
+    if (slots.length < 2 || slots.every((slot) => slot === slots[0]))
+      return this.router.run(this.#errandOf(commands, how, infos, keys, slots), reading);
+    return this.#despiteChange(() =>
+      this.router.run(this.#errandOf(commands, how, infos, keys, slots), reading),
+    );
   }
 
-  #errandOf(commands: readonly Request[], how: Sending): Errand {
-    const info = commands.map((words) => this.#traits.commands.of(words));
-    const stateful = info.find(({ name }) => STATEFUL.test(name));
-    if (stateful !== undefined) {
-      const remedy =
-        stateful.name === "select" ? "the option db" : "multi(), watch() and subscribe()";
-      throw new TypeError(
-        `${stateful.name.toUpperCase()} would change a connection that all calls share; see ${remedy}`,
-      );
-    }
-    const keys = info.flatMap((each, i) =>
-      each.name === "migrate" ? [] : keysOf(each, commands[i]!),
-    );
-    if (how.key !== undefined) keys.unshift(how.key);
-    const slots = keys.map(slotOf);
-    this.#refuseCrossSlot(keys, slots);
+  #errandOf(
+    commands: readonly Request[],
+    how: Sending,
+    infos: readonly Info[],
+    keys: readonly Word[],
+    slots: readonly number[],
+  ): Errand {
+    if (slots.length > 1) this.#refuseCrossSlot(keys, slots);
     if (how.watch !== undefined) {
       const all = [...how.watch.keys, ...keys];
       this.#refuseCrossSlot(all, [...how.watch.slots, ...slots]);
       this.#refuseCrossWriter(all);
     }
-    if (info.some(({ name }) => name === "script|flush")) this.router.scripts.clear();
-    const isRead = info.every(({ marks }) => marks.has("readonly"));
-    // No token covers a write without keys, such as FLUSHALL.
-    if (
-      this.#written &&
-      keys.length === 0 &&
-      info.some(({ marks }) => marks.has("write") || marks.has("@scripting"))
-    )
-      this.#prefersReplica = false;
-    const awaits = how.isAtomic ? undefined : awaitedBy(info[0]!, commands[0]!);
+    let isRead = true;
+    let mayWrite = false;
+    for (const info of infos) {
+      isRead &&= info.isRead;
+      mayWrite ||= info.mayWrite;
+      if (info.name === "script|flush") this.router.scripts.clear();
+      // No token covers a write without keys, such as FLUSHALL.
+      const isKeyless = this.#written !== null && keys.length === 0;
+      if (isKeyless && (info.marks.has("write") || info.marks.has("@scripting")))
+        this.#prefersReplica = false;
+    }
+    const awaits = how.isAtomic ? undefined : awaitedBy(infos[0]!, commands[0]!);
     return {
       requests: how.isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands,
       slot: how.slot ?? slots[0] ?? null,
       key: keys[0],
       isRead,
-      mayWrite: info.some(mayWrite),
+      mayWrite,
       awaits,
-      timeout: awaits === "data" ? timeoutIn(info[0]!, commands[0]!) : null,
+      timeout: awaits === "data" ? timeoutIn(infos[0]!, commands[0]!) : null,
       hash: how.hash,
       retryMs: how.retryMs,
       signal: how.signal,
@@ -368,8 +414,8 @@ export class Sender {
         this.#prefersReplica &&
         isRead &&
         keys.length > 0 &&
-        !info[0]!.name.endsWith("scan") &&
-        !this.watches.covers(slots),
+        !infos[0]!.name.endsWith("scan") &&
+        !this.watches.covers(how.keySlot === undefined ? slots : keys.map(slotOf)),
       written: this.#track(slots, isRead),
     };
   }

@@ -2,15 +2,59 @@
  * WATCH. Each watch has a connection to itself until its EXEC, so no other call can end it. Its
  * transaction is sent on that connection or not at all: on any other it would run unchecked.
  */
+
+import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { nowMs } from "../../env/client-time.ts";
 import { closedError, ReplyError } from "../client-errors.ts";
-import type { Word } from "../connection.ts";
-import { valueOf } from "../reply-values.ts";
+import type { Connection, Word } from "../connection.ts";
 import { BackOff } from "./back-off.ts";
-import type { Errand, Pinned, Router } from "./router.ts";
+import { Call, type Errand, type Target } from "./call.ts";
+import type { Router } from "./router.ts";
 
 /** Refusals at most this far apart count against one time limit. */
 const REFUSAL_GAP_MS = 2000;
+
+/** A connection that belongs to one caller, because it holds that caller's state. */
+type Pinned = { readonly connection: Connection; readonly target: Target };
+
+/** Borrows a connection for each attempt, and resolves with the one on which it succeeds. */
+class PinningCall extends Call {
+  protected override attempt(): void {
+    this.router.peers.borrowInTurn(this.target.address).then(
+      (connection) => this.use(connection),
+      (error: Error) => this.failed(error),
+    );
+  }
+
+  override failed(error: Error): void {
+    this.connection?.close();
+    super.failed(error);
+  }
+
+  protected override succeed(): void {
+    super.succeed({ connection: this.connection, target: this.target });
+  }
+}
+
+/** Makes one attempt. It resolves with a refusal after which another call would try again. */
+class PinnedCall extends Call {
+  constructor(router: Router, errand: Errand, reading: Reading, { connection, target }: Pinned) {
+    super(router, errand, reading, target);
+    this.connection = connection;
+  }
+
+  protected override attempt(): void {
+    this.use(this.connection!);
+  }
+
+  override failed(error: Error): void {
+    const { errand, router, target } = this;
+    const mayRetry =
+      router.redirect(errand, error, target) !== null || router.mayRetry(errand, error, target);
+    if (mayRetry && error instanceof ReplyError) this.succeed(error);
+    else this.refuse(error);
+  }
+}
 
 export type OpenWatch = {
   readonly keys: readonly Word[];
@@ -37,13 +81,15 @@ export class Watches {
 
   async begin(keys: readonly Word[], slots: readonly number[]): Promise<OpenWatch> {
     const errand = { requests: [["WATCH", ...keys]], slot: slots[0]!, key: keys[0], isRead: true };
-    const watch = { keys, slots, pinned: await this.#router.pin(errand) };
+    const router = this.#router;
+    const call = new PinningCall(router, errand, AS_TEXT, router.choose(errand, true));
+    const watch = { keys, slots, pinned: (await call.start()) as Pinned };
     this.#open.add(watch);
     return watch;
   }
 
   /** Ends the watch with a transaction. Returns its replies, or null if it certainly did not run. */
-  async exec(watch: OpenWatch, errand: Errand): Promise<unknown> {
+  async exec(watch: OpenWatch, errand: Errand, reading: Reading): Promise<unknown> {
     if (!this.#open.delete(watch))
       throw new ReplyError("ERR This watch has ended: call watch() again");
     const { peers } = this.#router;
@@ -51,7 +97,8 @@ export class Watches {
     await peers.answered(target.address);
     if (peers.isClosed) throw closedError();
     if (!connection.isOpen) return null;
-    const reply = await this.#router.runPinned(errand, watch.pinned).catch((error: unknown) => {
+    const call = new PinnedCall(this.#router, errand, reading, watch.pinned);
+    const reply = await call.start().catch((error: unknown) => {
       connection.close();
       throw error;
     });
@@ -63,7 +110,7 @@ export class Watches {
     }
     this.#refusals.delete(slot);
     peers.giveBack(connection);
-    return valueOf(reply);
+    return reply;
   }
 
   async #pauseAfter(refusal: ReplyError, slot: number): Promise<void> {

@@ -10,7 +10,7 @@
  * For a witness that cannot be asked, the replicas' offsets in ROLE stand in.
  */
 import { nowMs, sleep } from "../../env/client-time.ts";
-import { ConnectionError } from "../client-errors.ts";
+import { ConnectionError, ReplyError } from "../client-errors.ts";
 import { lowerWord } from "../command-info.ts";
 import { type Connection, errorOf } from "../connection.ts";
 import { exchange, type Peers, type Request } from "../peers.ts";
@@ -28,12 +28,13 @@ const ALL_REPLICAS = 1_000_000;
 
 /** One count for WAIT, and two for WAITAOF. */
 type Counts = readonly number[];
+type Answer = number | number[];
 type Demand = { readonly address: string; readonly name: string; readonly wanted: Counts };
 
 type Wait = {
   readonly startMs: number;
   readonly endMs: number;
-  resolve(reply: ServerReply): void;
+  resolve(answer: Answer): void;
   reject(error: unknown): void;
 };
 
@@ -50,9 +51,8 @@ type Batch = {
 
 type Offsets = { readonly own: number; readonly replicas: readonly number[] };
 
-function replyOf(counts: Counts): ServerReply {
-  const items = counts.map((count) => ({ mark: ":" as const, bytes: Buffer.from(String(count)) }));
-  return items.length === 1 ? items[0]! : { mark: "*", items };
+function answerOf(counts: Counts): Answer {
+  return counts.length === 1 ? counts[0]! : [...counts];
 }
 
 function countsOf(reply: ServerReply): Counts {
@@ -233,7 +233,7 @@ class Rounds {
     // A retry would count the replicas of the new primary, which may lack the writes.
     if (errorOf(reply)?.startsWith("UNBLOCKED "))
       return fail((wait) => wait.reject(lost(address, stringOf(reply))));
-    if (reply.mark === "-") return fail((wait) => wait.resolve(reply));
+    if (reply.mark === "-") return fail((wait) => wait.reject(new ReplyError(stringOf(reply))));
     const counts = countsOf(reply);
     const isEnough = this.#isEnough(counts);
     for (const batch of asking()) {
@@ -258,7 +258,7 @@ class Rounds {
       counts = lowest(counts, [offsets?.replicas.filter((each) => each >= offset).length ?? 0]);
     const isMet = batch.lagging.size === 0 && this.#isEnough(counts);
     const isOver = (wait: Wait): boolean => isMet || wait.endMs - SKEW_MS <= atMs;
-    for (const wait of batch.waits) if (isOver(wait)) wait.resolve(replyOf(counts));
+    for (const wait of batch.waits) if (isOver(wait)) wait.resolve(answerOf(counts));
     batch.waits = batch.waits.filter((wait) => !isOver(wait));
     if (batch.waits.length === 0) this.#end(batch, () => {});
   }
@@ -289,14 +289,14 @@ export class WriteWaits {
   }
 
   /** The last word is the timeout, and those before it are the wanted counts. */
-  async send(address: string, words: Request): Promise<ServerReply> {
+  async send(address: string, words: Request): Promise<Answer> {
     const peers = this.#peers;
     const [name = "", ...texts] = words.map(lowerWord);
     const isValid =
       texts.length === (name === "wait" ? 2 : 3) &&
       /^(?:(?:0|-?[1-9]\d{0,14}) )+(?:0|[1-9]\d*)$/.test(texts.join(" "));
     // The server refuses it at once, in its own words.
-    if (!isValid) return peers.ask(address, ...words);
+    if (!isValid) return answerOf(countsOf(await peers.call(address, ...words)));
     const wanted = texts.map(Number);
     const startMs = nowMs();
     const endMs = startMs + (wanted.pop() || Infinity);
@@ -361,12 +361,12 @@ export class WriteWaits {
   }
 
   /** The pause keeps a caller from spinning, if it repeats the wait until it is met. */
-  async #unconfirmed(address: string, wanted: Counts, endMs: number): Promise<ServerReply> {
+  async #unconfirmed(address: string, wanted: Counts, endMs: number): Promise<Answer> {
     if (wanted.some((count) => count > 0)) {
       if (endMs === Infinity)
         throw lost(address, "The connection of an earlier write cannot confirm it");
       await sleep(Math.min(Math.max(0, endMs - nowMs()), SLICE_MS_MAX));
     }
-    return replyOf(wanted.map(() => 0));
+    return answerOf(wanted.map(() => 0));
   }
 }

@@ -12,10 +12,10 @@ import {
   type Methods,
   type PreparedCall,
   prepare,
+  prepareAny,
 } from "../../api/methods.ts";
 import type { RecordMethods } from "../../api/record-methods.ts";
 import { checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
-import { withText } from "../../api/text.ts";
 import { scriptWords, type Text, type Value, type Word } from "../../api/words.ts";
 import type { Watch as WatchedKey } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
@@ -107,7 +107,7 @@ class Queue {
   }
 
   call(command: string, ...words: Word[]): this {
-    this.#steps.push({ words: [command, ...words], decode: withText });
+    this.#steps.push(prepareAny([command, ...words]));
     return this;
   }
 
@@ -120,7 +120,7 @@ class Queue {
   }
 
   runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): this {
-    this.#steps.push({ words: scriptWords(source, keys, args), decode: withText });
+    this.#steps.push(prepareAny(scriptWords(source, keys, args)));
     return this;
   }
 
@@ -143,13 +143,13 @@ function runAll(caller: Caller, steps: readonly PreparedCall[]): unknown[] | nul
   // Before each command: a call may give other sessions a turn, and they reset this.
   dispatcher.setSlowPath(true);
   try {
-    caller.reply(MULTI, false, []);
+    caller.send(MULTI, []).value(false);
     for (const { words } of steps) {
       dispatcher.setSlowPath(true);
       caller.call(words[0] as string, words.slice(1), false);
     }
     dispatcher.setSlowPath(true);
-    return caller.reply(EXEC, true, []) as unknown[] | null;
+    return caller.send(EXEC, []).value(true) as unknown[] | null;
   } finally {
     dispatcher.setSlowPath(false);
     thread.guarded(() => endTransaction(session));
@@ -186,7 +186,7 @@ export function beginWatch(caller: Caller, keys: readonly Text[]): Watch {
     unwatch: () => unwatch(watching),
   };
   try {
-    caller.reply(WATCH, false, keys);
+    caller.send(WATCH, keys).value(false);
   } finally {
     transaction.watches = [];
   }

@@ -20,6 +20,8 @@ export type ClientSocket = {
 };
 
 const KEEP_ALIVE_MS = 15_000;
+const TEXT_LENGTH_MAX: number = 1 << 20;
+const SETTLED = Promise.resolve();
 
 function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
   const { connect, isIP } = process.getBuiltinModule("node:net");
@@ -30,14 +32,28 @@ function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
 }
 
 function wrap(socket: Socket): ClientSocket {
-  const flush = (): void => socket.uncork();
+  /** Text that follows all that the socket has got. One long write costs less than many. */
+  let text = "";
+  let isDue = false;
+  const passText = (): void => {
+    if (text !== "") socket.write(text);
+    text = "";
+  };
+  const flush = (): void => {
+    isDue = false;
+    passText();
+    if (socket.writableCorked > 0) socket.uncork();
+  };
   return {
     write(data) {
-      if (socket.writableCorked === 0) {
-        socket.cork();
-        void Promise.resolve().then(flush);
+      if (!isDue) void SETTLED.then(flush);
+      isDue = true;
+      if (typeof data === "string" && text.length + data.length <= TEXT_LENGTH_MAX) text += data;
+      else {
+        if (socket.writableCorked === 0) socket.cork();
+        passText();
+        socket.write(data);
       }
-      socket.write(data);
     },
     drained: () =>
       new Promise((resolve) => {
@@ -49,7 +65,10 @@ function wrap(socket: Socket): ClientSocket {
         else resolve();
       }),
     listen: (onData, onClose) => void socket.on("data", onData).on("close", onClose),
-    end: () => void socket.end(),
+    end() {
+      passText();
+      socket.end();
+    },
     destroy: () => void socket.destroy(),
     unref: () => void socket.unref(),
   };

@@ -3,7 +3,7 @@
  */
 import { Connection, errorOf, type Word } from "../../client/connection.ts";
 import type { Access } from "../../client/peers.ts";
-import type { ServerReply } from "../../client/reply-reader.ts";
+import { type ServerReply, treeOf } from "../../client/reply-reader.ts";
 import type { Endpoint } from "../../env/network.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
 import type { CliOptions } from "./options.ts";
@@ -46,7 +46,7 @@ export class Caller {
     const connection = await Connection.open(this.endpoint, this.access.tls);
     this.connection = connection;
     this.isInMulti = false;
-    connection.onPush = (message) => this.onPush(message);
+    connection.onPush = (bytes, start) => this.onPush(treeOf(bytes, start));
     if (this.options.password !== "") await this.logIn(connection);
     if (this.options.proto === 3) await this.prepare(connection, "HELLO 3 failed", "HELLO", "3");
     if (this.db !== 0) {

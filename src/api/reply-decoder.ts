@@ -1,0 +1,146 @@
+/**
+ * Turns a whole reply into JavaScript values, for the store and the client alike. No value shares
+ * memory with the reply.
+ *
+ *   simple and bulk strings, verbatim text   string, or Buffer where bytes are asked for
+ *   integers     number while safe, else bigint      big numbers   bigint      doubles   number
+ *   null         null                                booleans      boolean
+ *   arrays, sets Array                               maps          Map
+ *   errors       what `errorOf` makes of their text, as a value
+ *   text that is longer than a string can be      throws a StoreError, code TOOLONG
+ */
+import {
+  ATTRIBUTES,
+  BIG_NUMBER,
+  BOOLEAN,
+  BULK,
+  BULK_ERROR,
+  DOUBLE,
+  ElementReader,
+  ERROR,
+  FORMAT_BYTES,
+  INTEGER,
+  MAP,
+  NULL,
+  STATUS,
+  VERBATIM,
+} from "../base/element-reader.ts";
+import { textOf } from "./text.ts";
+
+const MINUS = 45;
+const LOWER_T = 116;
+const ZERO = 48;
+/** An integer with at most this many digits is always a safe number. */
+const SAFE_DIGITS = 15;
+const LOOP_BYTES_MAX = 32;
+
+/** Decodes a whole reply that is no error, from the decoder's place. */
+export type Reading = (decoder: ReplyDecoder) => unknown;
+
+export const AS_TEXT: Reading = (decoder) => decoder.value(false);
+export const AS_BUFFERS: Reading = (decoder) => decoder.value(true);
+
+export class ReplyDecoder extends ElementReader {
+  private readonly errorOf: (text: string) => Error;
+
+  constructor(errorOf: (text: string) => Error) {
+    super();
+    this.errorOf = errorOf;
+  }
+
+  /** The next value, with Buffers for strings if `asBuffers`. */
+  value(asBuffers: boolean): unknown {
+    this.readLine();
+    return this.mark === BULK ? this.bulk(0, asBuffers) : this.other(asBuffers);
+  }
+
+  /** The next value, which is a map of strings, as an object without a prototype. */
+  record(): Record<string, string> {
+    this.readValue();
+    const record: Record<string, string> = Object.create(null);
+    for (let left = this.count; left > 0; left--) {
+      const name = this.value(false) as string;
+      record[name] = this.value(false) as string;
+    }
+    return record;
+  }
+
+  private other(asBuffers: boolean): unknown {
+    const { bytes, end, start } = this;
+    switch (this.mark) {
+      case INTEGER:
+        return integerOf(bytes, start, end);
+      case STATUS:
+        return stringOf(bytes, start, end, asBuffers);
+      case NULL:
+        return null;
+      case DOUBLE:
+        return Number(textOf(bytes, start, end).replace("inf", "Infinity"));
+      case ERROR:
+        return this.errorOf(textOf(bytes, start, end));
+      case BOOLEAN:
+        return bytes[start] === LOWER_T;
+      case BIG_NUMBER:
+        return BigInt(textOf(bytes, start, end));
+      case VERBATIM:
+        return this.bulk(FORMAT_BYTES, asBuffers);
+      case BULK_ERROR:
+        return this.errorOf(this.bulk(0, false) as string);
+      case ATTRIBUTES:
+        this.skip(this.children);
+        return this.value(asBuffers);
+      default:
+        return this.aggregate(asBuffers);
+    }
+  }
+
+  private aggregate(asBuffers: boolean): unknown {
+    const { count, mark } = this;
+    if (count < 0) return null;
+    if (mark !== MAP) {
+      const list: unknown[] = [];
+      for (let left = count; left > 0; left--) list.push(this.value(asBuffers));
+      return list;
+    }
+    const map = new Map<unknown, unknown>();
+    for (let left = count; left > 0; left--) {
+      const key = this.value(asBuffers);
+      map.set(key, this.value(asBuffers));
+    }
+    return map;
+  }
+
+  /** The body of the bulk string whose line was just read, without its first `skipped` bytes. */
+  protected bulk(skipped: number, asBuffers: boolean): string | Buffer | null {
+    const { at, count } = this;
+    if (count < 0) return null;
+    this.at = at + count + 2;
+    return stringOf(this.bytes, at + skipped, at + count, asBuffers);
+  }
+}
+
+export function stringOf(
+  source: Uint8Array,
+  start: number,
+  end: number,
+  asBuffer: boolean,
+): string | Buffer {
+  if (!asBuffer) return textOf(source, start, end);
+  const n = end - start;
+  const bytes = Buffer.allocUnsafe(n);
+  // For a few bytes, a loop is cheaper than creating a view.
+  if (n > LOOP_BYTES_MAX) bytes.set(source.subarray(start, end));
+  else for (let i = 0; i < n; i++) bytes[i] = source[start + i]!;
+  return bytes;
+}
+
+export function integerOf(bytes: Uint8Array, start: number, end: number): number | bigint {
+  const first = bytes[start] === MINUS ? start + 1 : start;
+  if (end - first > SAFE_DIGITS || bytes[first]! < ZERO) {
+    const text = textOf(bytes, start, end);
+    return Number.isSafeInteger(Number(text)) ? Number(text) : BigInt(text);
+  }
+  let n = 0;
+  for (let at = first; at < end; at++) n = 10 * n + bytes[at]! - ZERO;
+  return first === start ? n : -n;
+}

@@ -1,0 +1,88 @@
+/**
+ * Cuts bytes that come in pieces into whole replies. It reads each element once and copies each
+ * byte at most three times, however the pieces are cut. A reply within one piece is not copied.
+ */
+import { ATTRIBUTES, ElementReader, NO_REPLY } from "./element-reader.ts";
+
+const LF = 10;
+/** The value of `wanted` until a piece with the end of a line has come. */
+const LINE_END: number = Number.POSITIVE_INFINITY;
+
+export class ReplySplitter {
+  /** Where the reply is, after `next` has returned true. Those bytes never change. */
+  bytes: Buffer = NO_REPLY;
+  start = 0;
+  end = 0;
+  private readonly reader: ElementReader = new ElementReader();
+  /** The elements that the current reply still lacks. */
+  private left = 1;
+  /** The whole elements of that reply in earlier pieces, and where it goes on in the reader's. */
+  private readonly parts: Buffer[] = [];
+  private from = 0;
+  /** The pieces after the reader's, their size, and the size that the next element needs. */
+  private readonly pieces: Buffer[] = [];
+  private size = 0;
+  private wanted = 1;
+
+  /** Keeps `piece`, whose bytes must not change. */
+  push(piece: Buffer): void {
+    this.pieces.push(piece);
+    this.size += piece.length;
+    if (this.wanted === LINE_END && piece.includes(LF)) this.wanted = 1;
+  }
+
+  /** Finds the next reply, without the attributes before it. Throws a ProtocolError. */
+  next(): boolean {
+    const { parts, reader } = this;
+    while (this.left > 0) {
+      if (reader.read()) this.left += reader.children - (reader.mark === ATTRIBUTES ? 0 : 1);
+      else if (!this.refill()) return false;
+    }
+    this.bytes = reader.bytes as Buffer;
+    this.start = this.from;
+    this.end = reader.at;
+    if (parts.length > 0) {
+      this.bytes = Buffer.concat([...parts.splice(0), this.bytes.subarray(this.start, this.end)]);
+      this.start = 0;
+      this.end = this.bytes.length;
+    }
+    this.from = reader.at;
+    this.left = 1;
+    while (this.bytes[this.start] === ATTRIBUTES) this.dropAttributes();
+    return true;
+  }
+
+  /** Like `next`, but returns a view of the reply, or null. */
+  take(): Buffer | null {
+    return this.next() ? this.bytes.subarray(this.start, this.end) : null;
+  }
+
+  private dropAttributes(): void {
+    const reader = new ElementReader().open(this.bytes, this.start);
+    reader.read();
+    reader.skip(reader.children);
+    this.start = reader.at;
+  }
+
+  /** Moves the reader on to the next pieces. False if they cannot hold the next element yet. */
+  private refill(): boolean {
+    const { pieces, reader } = this;
+    const { at } = reader;
+    const bytes = reader.bytes as Buffer;
+    if (at > this.from) this.parts.push(bytes.subarray(this.from, at));
+    if (at < bytes.length) {
+      if (reader.wanted > 0) this.wanted = reader.wanted - at;
+      else if (pieces.length === 0) this.wanted = LINE_END;
+      pieces.unshift(bytes.subarray(at));
+      this.size += bytes.length - at;
+    }
+    this.from = 0;
+    this.bytes = NO_REPLY;
+    reader.open(NO_REPLY);
+    if (this.size < this.wanted) return false;
+    reader.open(pieces.length === 1 ? pieces.pop()! : Buffer.concat(pieces.splice(0), this.size));
+    this.size = 0;
+    this.wanted = 1;
+    return true;
+  }
+}
