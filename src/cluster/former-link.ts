@@ -4,6 +4,15 @@
  * be sent away: node-redis subscribes at one address until a command with a key is redirected.
  */
 
+import {
+  ElementReader,
+  ERROR,
+  FORMAT_BYTES,
+  ProtocolError,
+  PUSH,
+  VERBATIM,
+} from "../base/element-reader.ts";
+import { ReplySplitter } from "../base/reply-splitter.ts";
 import { rangesOf } from "../base/slot-ranges.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import { requestBytes } from "../protocol/request.ts";
@@ -12,7 +21,6 @@ import { shownAddress } from "../topology/client-address.ts";
 import { type ClusterRow, clientPort, type FormerCluster } from "../topology/cluster-map.ts";
 import { SLOT_STABLE, slotRow } from "../topology/slot-map.ts";
 import { NODE_FAIL, NODE_HANDSHAKE, NODE_MYSELF } from "./bus/packet.ts";
-import { type Element, ElementSplitter } from "./element-splitter.ts";
 import type { MigrationParts } from "./migration/migrations.ts";
 import type { SlotRows } from "./slot-rows.ts";
 import { parseNodesConf, type SavedNode } from "./state/nodes-conf.ts";
@@ -38,8 +46,6 @@ export class FormerLink {
   #hangUp: (() => void) | null = null;
   #link: Link | null = null;
   #isSubscribed = false;
-  /** The elements so far of the message being read; null between messages. */
-  #message: Buffer[] | null = null;
   #missedPolls = 0;
   #attempts = 0;
   #refusal = "";
@@ -71,7 +77,6 @@ export class FormerLink {
     this.#hangUp = null;
     this.#link = null;
     this.#isSubscribed = false;
-    this.#message = null;
     this.#missedPolls = 0;
     hangUp?.();
   }
@@ -98,26 +103,37 @@ export class FormerLink {
   }
 
   #handlerOf(link: Link, member: ClusterRow): LinkHandler {
-    const reader = new ElementSplitter();
+    const replies = new ReplySplitter();
     const isInUse = (): boolean => this.#link === link && this.#rows.former !== undefined;
     const close = (): void => {
       if (this.#link === link) this.#close();
     };
     const onData = (chunk: Uint8Array, length: number): void => {
       this.#missedPolls = 0;
-      for (const element of reader.take(chunk.subarray(0, length)))
-        if (isInUse()) this.#take(element, member);
+      replies.push(Buffer.from(chunk.subarray(0, length)));
+      try {
+        while (isInUse() && replies.next()) this.#take(replies.bytes, replies.start, member);
+      } catch (error) {
+        if (!(error instanceof ProtocolError)) throw error;
+        close();
+      }
     };
     return { onData, onDrain: () => {}, onEnd: close, onClose: close };
   }
 
-  #take({ bytes, mark }: Element, member: ClusterRow): void {
-    if (mark === ">") this.#message = String(bytes) === String(MESSAGE_ELEMENTS) ? [] : null;
-    else if (mark === "-") this.#refused(bytes.toString("latin1"));
-    else if (mark === "=") this.#takeNodes(bytes.toString("latin1", "txt:".length), member);
-    else if (this.#message?.push(bytes) === MESSAGE_ELEMENTS) {
-      this.#pass(this.#message[2]!, this.#message[3]!);
-      this.#message = null;
+  #take(bytes: Buffer, start: number, member: ClusterRow): void {
+    const reader = new ElementReader().open(bytes, start);
+    const next = (): Buffer => {
+      reader.read();
+      return bytes.subarray(reader.start, reader.end);
+    };
+    const text = next();
+    if (reader.mark === ERROR) this.#refused(text.toString("latin1"));
+    else if (reader.mark === VERBATIM)
+      this.#takeNodes(text.toString("latin1", FORMAT_BYTES), member);
+    else if (reader.mark === PUSH && reader.count === MESSAGE_ELEMENTS) {
+      reader.skip(2);
+      this.#pass(next(), next());
     }
   }
 

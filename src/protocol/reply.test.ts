@@ -64,3 +64,11 @@ test("an array that cannot fit overflows before its first element", () => {
   reply.array(2 ** 31);
   assert.ok(reply.isOverflown);
 });
+
+test("swap exchanges every field", () => {
+  const [one, other] = [new Reply(), new Reply()];
+  for (const name of Object.keys(one)) Reflect.set(one, name, `the other's ${name}`);
+  const before = [{ ...one }, { ...other }];
+  one.swap(other);
+  assert.deepEqual([{ ...other }, { ...one }], before);
+});

@@ -87,7 +87,7 @@ export class Reply {
   buffer: Uint8Array;
   /** Bytes of shared pieces waiting beside the buffer. */
   sharedBytes = 0;
-  readonly shared: SharedPiece[] = [];
+  shared: SharedPiece[] = [];
   /** Most bytes that may be written before they are sent. */
   limit: number = REPLY_BYTES_MAX;
   /** More than that was: what was written is gone, and the connection must be closed. */
@@ -110,7 +110,7 @@ export class Reply {
   private draftAt = -1;
   private draftShared = 0;
   private view: DataView;
-  private readonly budget: MemoryBudget;
+  private budget: MemoryBudget;
 
   constructor(budget: MemoryBudget = UNLIMITED_MEMORY) {
     this.budget = budget;
@@ -118,11 +118,26 @@ export class Reply {
     this.view = new DataView(this.buffer.buffer);
   }
 
-  /** Exchanges everything with another reply. */
+  /** Exchanges everything with another reply. Each logged call of a store does this twice. */
   swap(other: Reply): void {
-    const own = { ...this };
-    Object.assign(this, other);
-    Object.assign(other, own);
+    [this.proto, other.proto] = [other.proto, this.proto];
+    [this.length, other.length] = [other.length, this.length];
+    [this.buffer, other.buffer] = [other.buffer, this.buffer];
+    [this.sharedBytes, other.sharedBytes] = [other.sharedBytes, this.sharedBytes];
+    [this.shared, other.shared] = [other.shared, this.shared];
+    [this.limit, other.limit] = [other.limit, this.limit];
+    [this.isOverflown, other.isOverflown] = [other.isOverflown, this.isOverflown];
+    [this.errors, other.errors] = [other.errors, this.errors];
+    [this.errorLog, other.errorLog] = [other.errorLog, this.errorLog];
+    [this.lastErrorCode, other.lastErrorCode] = [other.lastErrorCode, this.lastErrorCode];
+    [this.onLong, other.onLong] = [other.onLong, this.onLong];
+    [this.draftBytesMax, other.draftBytesMax] = [other.draftBytesMax, this.draftBytesMax];
+    [this.missedBytes, other.missedBytes] = [other.missedBytes, this.missedBytes];
+    [this.isBinding, other.isBinding] = [other.isBinding, this.isBinding];
+    [this.draftAt, other.draftAt] = [other.draftAt, this.draftAt];
+    [this.draftShared, other.draftShared] = [other.draftShared, this.draftShared];
+    [this.view, other.view] = [other.view, this.view];
+    [this.budget, other.budget] = [other.budget, this.budget];
   }
 
   /** Takes a fresh buffer: the old one belongs to a link now. */

@@ -1,4 +1,5 @@
 /** Small servers in the calling thread, whose network and files exist only in its memory. */
+
 import { ReplyReader, type ServerReply } from "../client/reply-reader.ts";
 import { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";
@@ -10,6 +11,7 @@ import { PAIRED_HOST, pairedNetwork } from "../env/sockets/in-process/paired-han
 import { SystemClock, soon, systemRandom, systemTimers, systemWaiting } from "../env/system.ts";
 import { InlineNode } from "../node/inline-node.ts";
 import { OwnedWorld } from "../node/owned-world.ts";
+import { requestBytes } from "../protocol/request.ts";
 import type { ThreadContext } from "../server/context.ts";
 
 /** Directives that choose the code which a command runs. No other is taken from the real server. */
@@ -128,10 +130,6 @@ export class ScratchSite {
 }
 
 export function send(link: Link, commands: readonly string[][]): void {
-  let text = "";
-  for (const args of commands) {
-    text += `*${args.length}\r\n`;
-    for (const arg of args) text += `$${arg.length}\r\n${arg}\r\n`;
-  }
-  link.write(Buffer.from(text, "latin1"), 0, text.length);
+  const bytes = Buffer.concat(commands.map(requestBytes));
+  link.write(bytes, 0, bytes.length);
 }

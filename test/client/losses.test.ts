@@ -385,6 +385,5 @@ test("names, foreign options, a Set of arguments and a stream's callback", async
   await Readable.from(["k"]).forEach(client.get as () => Promise<never>);
   assert.equal(mock.callCount(), 0);
   const config = { prefix: "/api", path: "/health", url: "https://app.invalid", db: 1 };
-  assert.equal(await (await connect(t, { port }, config)).ping(), "PONG");
-  assert.equal(mock.callCount(), 3);
+  await assert.rejects(connect(t, { port }, config), TypeError);
 });

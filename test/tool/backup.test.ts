@@ -160,7 +160,7 @@ describe("from 3 primaries to 4", () => {
     assert.match(text, /the restore is not complete/);
     target.primaryOf("key:1").store!.set("key:1", "newer");
     assert.match(await done(`restore ${to} ${good}`), /resumes an unfinished restore/);
-    const expected = (await contents(source.nodes)).set("key:1", [-1, "newer"]);
+    const expected = (await contents(source.nodes)).set("key:1", ["-1", "newer"]);
     assert.deepEqual(await contents(target.nodes), expected);
   });
 

@@ -207,7 +207,7 @@ export class ClientSession {
   }
 
   /** Runs a Lua script by its hash, and sends the source only where it may be missing. */
-  runScript(
+  async runScript(
     source: string,
     keys: readonly Text[] = [],
     args: readonly Word[] = [],

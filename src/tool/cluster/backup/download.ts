@@ -3,6 +3,7 @@ import type { Access } from "../../../client/peers.ts";
 import type { Fields } from "../../../client/reply-values.ts";
 import { repeat } from "../../../env/client-time.ts";
 import { type Endpoint, openSocket } from "../../../env/sockets/client-socket.ts";
+import { requestBytes } from "../../../protocol/request.ts";
 import { ORDER_PATIENCE_MS } from "../job.ts";
 
 const CONNECT_MS = 5000;
@@ -52,9 +53,8 @@ export class SyncReply {
   }
 }
 
-function encode(words: readonly string[]): string {
-  const parts = words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`);
-  return `*${words.length}\r\n${parts.join("")}`;
+function encode(words: readonly string[]): Uint8Array {
+  return requestBytes(words.map((word) => Buffer.from(word)));
 }
 
 /** Resolves when `write` has had all of it, or as soon as `isCancelled`. */
