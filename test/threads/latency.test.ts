@@ -1,5 +1,5 @@
 /**
- * Others at work: a pipelined hog on one shard, a SCAN over everything and a DEBUG SLEEP, each on a
+ * Others at work: a pipelined hog on one shard, SCANs with a huge count and a DEBUG SLEEP, each on a
  * thread of its own, while a fourth thread is asked for PINGs and for keys of other shards. Owner
  * ports tell which thread a connection is on. Times are without what the machine withheld. With
  * ZEROHOP_LONG=1 there are 5 million keys and one long sleep; otherwise sleeps follow each other
@@ -63,12 +63,12 @@ function startHog(port: number, key: string): ChildProcess {
   return spawn(requireTool("redis-benchmark"), [...args, "INCR", key], { stdio: "ignore" });
 }
 
-/** One full SCAN after another, read by another process. Counts those that are done. */
+/** The longest pages of SCAN, read by another process. Counts its runs that are done. */
 function startWalker(port: number): { done: () => number; stop: () => void } {
   let count = 0;
   let child: ChildProcess | null = null;
   const again = (): void => {
-    const args = ["-p", `${port}`, "--scan", "--count", "10000"];
+    const args = ["-p", `${port}`, "-r", "100", "SCAN", "0", "COUNT", "1000000"];
     child = spawn(requireTool("redis-cli"), args, { stdio: "ignore" });
     child.once("exit", (code) => {
       if (code !== 0) return;

@@ -48,6 +48,7 @@ export const STAGE_WORDS = 5;
 
 const SETTINGS: readonly { name: string; text: string }[] = [
   { name: "shards", text: "64" },
+  { name: "save", text: "" },
   { name: "memory-chunk", text: "16777216" },
   { name: "enable-debug-command", text: "yes" },
 ];

@@ -96,8 +96,9 @@ const COPIED_UNITS_MAX: number = 1 << 17;
 const COPIED_COLLECTION_UNITS_MAX: number = 1 << 10;
 /** A copy of more than this is made in steps. */
 const LONG_COPY_UNITS: number = 1 << 16;
-/** One turn copies up to this many steps, and stops early at this many bytes. */
-const TURN_STEPS = 4;
+/** One turn of a long copy ends at the first of these limits. */
+const TURN_STEPS = 16;
+const TURN_MS = 0.5;
 const TURN_BYTES: number = STEP_BYTES / 8;
 
 export class KeptValues implements Keeping, DeltasHost {
@@ -228,10 +229,21 @@ export class KeptValues implements Keeping, DeltasHost {
   /** True if more is left to keep. */
   private keepDeltaSteps(db: Database, slot: number, hash: number, p: number): boolean {
     this.keepKey(db, slot, hash, p);
-    const stop = keptUnits(this.control) + TURN_BYTES / UNIT_BYTES;
-    for (let n = 0; n < TURN_STEPS && (n === 0 || keptUnits(this.control) < stop); n++)
-      if (!this.deltas.keepStep(db.blockOf(p))) return false;
-    return true;
+    const before = keptUnits(this.control);
+    return this.stepForOneTurn(
+      () => this.deltas.keepStep(db.blockOf(p)),
+      () => (keptUnits(this.control) - before) * UNIT_BYTES,
+    );
+  }
+
+  /** Calls `step` until it returns false, or the turn is used up. True in the latter case. */
+  private stepForOneTurn(step: () => boolean, copiedBytes: () => number): boolean {
+    const { clock } = this.store;
+    const endMs = clock.monotonicMs() + TURN_MS;
+    for (let n = 1; step(); n++)
+      if (n === TURN_STEPS || copiedBytes() >= TURN_BYTES || clock.monotonicMs() >= endMs)
+        return true;
+    return false;
   }
 
   /** True if more is left to keep. */
@@ -246,14 +258,11 @@ export class KeptValues implements Keeping, DeltasHost {
     blocks.extend(this.blockOf(row));
     if (cursor === NOT_BEGUN) saveKeyHead(db, p, to);
     else beginValue(db, p, to);
-    using(null, () => {
-      for (
-        let n = 0;
-        n < TURN_STEPS && cursor !== SAVED && (n === 0 || to.length < TURN_BYTES);
-        n++
-      )
-        cursor = db.typeOf(p).save!(db, p, to, Math.max(cursor, 0));
-    });
+    const step = (): boolean => {
+      cursor = db.typeOf(p).save!(db, p, to, Math.max(cursor, 0));
+      return cursor !== SAVED;
+    };
+    using(null, () => this.stepForOneTurn(step, () => to.length));
     this.setRow(row, blocks.take(), cursor);
     this.endKeeping(shard, row);
     return cursor !== SAVED;
