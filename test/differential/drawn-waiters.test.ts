@@ -25,7 +25,7 @@ function waitOf(random: Random, kind: Kind, client: number): Words {
   const keys = Array.from({ length: random.between(1, 4) }, () => random.pick(KEYS));
   const count = random.chance(0.5) ? ["COUNT", random.between(1, 3)] : [];
   if (kind === "stream") {
-    const ids = keys.map(() => random.pick(["$", "$", "0", "2"]));
+    const ids = keys.map(() => random.pick(["$", "$", "+", "0", "2"]));
     return ["XREAD", ...count, "BLOCK", 0, "STREAMS", ...keys, ...ids];
   }
   if (kind === "group") {

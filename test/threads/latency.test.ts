@@ -1,5 +1,5 @@
 /**
- * Others at work: a pipelined hog on one shard, SCANs with a huge count and a DEBUG SLEEP, each on a
+ * Others at work: a pipelined hog on one shard, SCANs of long pages and a DEBUG SLEEP, each on a
  * thread of its own, while a fourth thread is asked for PINGs and for keys of other shards. Owner
  * ports tell which thread a connection is on. Times are without what the machine withheld. With
  * ZEROHOP_LONG=1 there are 5 million keys and one long sleep; otherwise sleeps follow each other

@@ -19,7 +19,7 @@ const request = newReadRequest();
 
 /**
  * The arguments of a request that found nothing, with its IDs resolved, since $ would mean a
- * different ID on retry.
+ * different ID on retry. As in Redis, + stays, and so means the last entry at that time.
  */
 function withRealIds(args: Args): Args {
   const firstId = request.firstKey + request.keys;
@@ -33,7 +33,7 @@ function withRealIds(args: Args): Args {
   let at = 0;
   for (let i = 0; i < args.count; i++) {
     words.start[i] = at;
-    if (i < firstId) {
+    if (i < firstId || args.is(i, "+")) {
       words.buffer.set(args.source(i).subarray(args.start[i]!, args.end[i]!), at);
       at += args.length(i);
     } else {
