@@ -54,7 +54,8 @@ export class RestSession implements Link {
   /** Returns a function that cancels the call. */
   readonly after: (ms: number, run: () => void) => () => void;
   private readonly events: SessionEvents;
-  private readonly wire: Link;
+  /** The HTTP connection. */
+  readonly wire: Link;
   private readonly replies: ReplySplitter = new ReplySplitter();
   /** Bytes that the replies to the current request may still have. */
   private room: number = REST_REPLY_BYTES_MAX;

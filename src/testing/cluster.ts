@@ -6,7 +6,9 @@ import { toBinary } from "../base/bytes.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { readSettings, takeSnapshot } from "./checkpoints.ts";
 import { type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
-import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
+import { idle } from "./faults/idle.ts";
+import { addFault, addRecording } from "./faults/orders.ts";
+import type { Subject } from "./faults/trial.ts";
 import { tryFaults } from "./faults/try-faults.ts";
 import { found, founderOf } from "./founding.ts";
 import { ownLine, savedNodes } from "./own-line.ts";
@@ -18,6 +20,8 @@ import type {
   ClusterOptions,
   Fault,
   FaultRule,
+  FaultRun,
+  IdleOptions,
   MoveStage,
   Recording,
   RecordOptions,
@@ -283,9 +287,19 @@ export class Cluster implements TestCluster {
     return addRecording(this.#runners, options);
   }
 
-  async tryFaults(body: () => unknown, options: TryFaultsOptions = {}): Promise<TriedFaults> {
-    trafficOf(this.#runners[0]!, "tryFaults");
-    return await tryFaults(this, body, options);
+  get #subject(): Subject {
+    return { owner: this, runners: this.#runners, site: this.#site };
+  }
+
+  idle(options: IdleOptions = {}): Promise<void> {
+    return idle(this.#runners, options);
+  }
+
+  tryFaults(
+    body: (run: FaultRun) => unknown,
+    options: TryFaultsOptions = {},
+  ): Promise<TriedFaults> {
+    return tryFaults(this.#subject, body, options);
   }
 
   snapshot(): Promise<Snapshot> {

@@ -1,4 +1,5 @@
 /** What the kit needs of a server, wherever it runs. Everything else is done with commands. */
+import type { Sandbox } from "../env/sandbox.ts";
 import type { StartableLink } from "../env/sockets/portable/net-link.ts";
 import type { Request, Value } from "./exchange.ts";
 import type { Traffic } from "./faults/traffic.ts";
@@ -52,6 +53,8 @@ export type Runner = {
 export type Site = {
   /** Directives that suit this site, as words of a command line. */
   readonly defaults: readonly string[];
+  /** The globals of the test file. Missing for processes. */
+  readonly sandbox?: Sandbox;
   /** `dir` is null for files that nobody wants to keep. */
   newRunner(dir: string | null, nodesFile?: string): Runner;
   /** Lets so much of the servers' time pass, as fast as the site can. */

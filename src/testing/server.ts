@@ -19,7 +19,9 @@ import {
   writeSettings,
 } from "./checkpoints.ts";
 import { type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
+import { idle } from "./faults/idle.ts";
 import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
+import type { Subject } from "./faults/trial.ts";
 import { tryFaults } from "./faults/try-faults.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { processSite } from "./process-site.ts";
@@ -29,7 +31,9 @@ import { DEFAULTS, HOST, NODES_FILE, type Runner, type Site } from "./runner.ts"
 import type {
   Fault,
   FaultRule,
+  FaultRun,
   HttpAddress,
+  IdleOptions,
   Recording,
   RecordOptions,
   ServerOptions,
@@ -202,7 +206,9 @@ export class Server implements TestServer {
 
   async restore(snapshot?: Snapshot): Promise<void> {
     const origin = this.#origin;
-    origin.runner.traffic?.endFaults();
+    const { traffic } = origin.runner;
+    if (traffic?.trial) await traffic.trial.interrupt();
+    traffic?.endFaults();
     this.resume();
     if (origin.runner.phase === "down" && !this.#isStopped) await this.restart();
     const runner = running(origin.runner);
@@ -237,9 +243,19 @@ export class Server implements TestServer {
     return addRecording([this.#origin.runner], options);
   }
 
-  async tryFaults(body: () => unknown, options: TryFaultsOptions = {}): Promise<TriedFaults> {
-    trafficOf(this.#origin.runner, "tryFaults");
-    return await tryFaults(this, body, options);
+  get #subject(): Subject {
+    return { owner: this, runners: [this.#origin.runner], site: this.#origin.site };
+  }
+
+  idle(options: IdleOptions = {}): Promise<void> {
+    return idle([this.#origin.runner], options);
+  }
+
+  tryFaults(
+    body: (run: FaultRun) => unknown,
+    options: TryFaultsOptions = {},
+  ): Promise<TriedFaults> {
+    return tryFaults(this.#subject, body, options);
   }
 
   cutOff(): void {

@@ -115,10 +115,14 @@ export interface SentCommand {
 
 /** Selects the commands that meet all of its conditions. */
 export interface CommandSelector {
-  /** One name or several, in any case. "config" includes its subcommands. */
+  /** One name or several, in any case. "config" includes its subcommands, and "eval" EVALSHA. */
   readonly command?: string | readonly string[] | undefined;
   /** Any of the command's keys matches this pattern, as in KEYS. */
   readonly key?: string | RegExp | undefined;
+  /** True selects the commands that may write, including scripts; false selects all others. */
+  readonly write?: boolean | undefined;
+  /** The name that the connection has from CLIENT SETNAME matches this pattern. */
+  readonly connectionName?: string | RegExp | undefined;
   readonly when?: ((sent: SentCommand) => unknown) | undefined;
 }
 
@@ -127,8 +131,11 @@ type Effects = {
   readonly error: string;
   /** Runs the command, and delays its reply by so many milliseconds of the server's clock. */
   readonly delay: number;
-  /** Closes the connection without the reply, before or after the command has run. */
-  readonly close: "before" | "after";
+  /**
+   * Closes the connection without the reply, before or after the command has run. "subscribers"
+   * closes the connections of all subscribers instead, and then runs the command.
+   */
+  readonly close: "before" | "after" | "subscribers";
   /** Like `close`, but the connection stays open and carries nothing more. */
   readonly silence: "before" | "after";
 };
@@ -172,7 +179,25 @@ export interface Recording {
   [Symbol.dispose](): void;
 }
 
-export interface TryFaultsOptions {
+export interface IdleOptions {
+  /** How long no client may have sent anything; 10 by default. */
+  readonly quietMs?: number | undefined;
+  /** The call rejects after so long; 3,000 by default. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** One run of the body of `tryFaults`. */
+export interface FaultRun {
+  /** As `only` takes it. Null in the runs without a fault. */
+  readonly fault: string | null;
+}
+
+/** With conditions, only the commands that meet them get a fault. */
+export interface TryFaultsOptions extends CommandSelector {
+  /** False goes on after a run that fails, and reports all such runs. */
+  readonly bail?: boolean | undefined;
+  /** False leaves out the runs that break a pipeline or transaction in the middle. */
+  readonly split?: boolean | undefined;
   /** The most runs with a fault; 100 by default. */
   readonly maxRuns?: number | undefined;
   /** A run that takes longer hangs; 3,000 by default. */
@@ -188,20 +213,25 @@ export interface TriedFaults {
   readonly leftOut: string[];
 }
 
-/** What goes wrong between clients and a server or cluster. Not with `process`. */
-export interface Faulty {
+/** Watches and disturbs the clients of a server or cluster. Not with `process`. */
+export interface TrafficControl {
   /** Adds a rule, which lasts until it is used up, or until `restore` or the end of the test file. */
   fault(fault: Fault): FaultRule;
   /** Begins to record the clients' commands. */
   record(options?: RecordOptions): Recording;
   /**
-   * Runs `body` once to learn its commands. Then runs it twice for each, from the data as it is now:
-   * with the request lost, and with the reply lost. Rejects at the first run that fails or hangs.
+   * Resolves when every client is blocked or has fallen quiet, and those that a fault has closed
+   * are connected again.
    */
-  tryFaults(body: () => unknown, options?: TryFaultsOptions): Promise<TriedFaults>;
+  idle(options?: IdleOptions): Promise<void>;
+  /**
+   * Runs `body` to learn its commands. Then runs it once for each request and each reply that could
+   * be lost, from the data as it is now. Rejects if a run fails or hangs.
+   */
+  tryFaults(body: (run: FaultRun) => unknown, options?: TryFaultsOptions): Promise<TriedFaults>;
 }
 
-export interface TestServer extends Address, Faulty {
+export interface TestServer extends Address, TrafficControl {
   /** Reads and writes the data directly, without a client. Null with `process`. */
   readonly store: TestStore | null;
   /** The address of the REST API. Throws unless the server was started with `http: true`. */
@@ -245,7 +275,7 @@ export interface TestNode extends TestServer {
  */
 export type MoveStage = "importing" | "migrating" | "half" | "done";
 
-export interface TestCluster<Node extends TestNode = TestNode> extends Faulty {
+export interface TestCluster<Node extends TestNode = TestNode> extends TrafficControl {
   /** Addresses for clients: `new Cluster(seeds)`, `createCluster({ rootNodes: seeds })`. */
   readonly seeds: Address[];
   /** All nodes: the initial primaries, then their replicas. */

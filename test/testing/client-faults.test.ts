@@ -1,4 +1,4 @@
-/** Faults between clients and the kit's servers, recordings, and trying every fault. */
+/** Faults between clients and the kit's servers, and recordings. */
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
@@ -6,7 +6,7 @@ import { Cluster, Redis } from "ioredis";
 import { createClient } from "redis";
 import { startCluster } from "../../src/testing/cluster.ts";
 import { startServer } from "../../src/testing/server.ts";
-import type { Fault, ServerOptions, TestServer } from "../../src/testing/types.ts";
+import type { CommandSelector, Fault, ServerOptions, TestServer } from "../../src/testing/types.ts";
 import { until } from "../replication/support.ts";
 import { executable } from "../support/build.ts";
 import { needs } from "../support/environment.ts";
@@ -99,6 +99,38 @@ describe("a rule", () => {
     assert.deepEqual(await results("a"), [2]);
     server.fault({ when: () => assert.fail("mine"), delay: 1 });
     await assert.rejects(redis.get("a"), /has thrown: .*mine/);
+  });
+
+  test("selects writes, a connection by its name, and a script by either command", async (t) => {
+    const { redis, server } = await start(t);
+    const named = redis.duplicate({ connectionName: "mail-1" });
+    t.after(() => named.disconnect());
+    const sha = String(await redis.script("LOAD", "return 1"));
+    const refused = async (selector: CommandSelector): Promise<boolean[]> => {
+      const rule = server.fault({ ...selector, error: "ERR", times: Infinity });
+      const calls = [redis.get("a"), redis.del("a"), named.get("a"), redis.evalsha(sha, 0)];
+      const results = await Promise.allSettled(calls);
+      rule.remove();
+      return results.map(({ status }) => status === "rejected");
+    };
+    assert.deepEqual(await refused({ write: true }), [false, true, false, true]);
+    assert.deepEqual(await refused({ write: false }), [true, false, true, false]);
+    assert.deepEqual(await refused({ connectionName: "mail-*" }), [false, false, true, false]);
+    assert.deepEqual(await refused({ command: "eval" }), [false, false, false, true]);
+  });
+
+  test("drops a subscriber, and idle() waits until it is back", async (t) => {
+    const { redis, server } = await start(t);
+    const subscriber = redis.duplicate().on("error", () => {});
+    t.after(() => subscriber.disconnect());
+    const heard: string[] = [];
+    await subscriber.on("message", (_, text) => heard.push(text)).subscribe("news");
+    server.fault({ command: "publish", close: "subscribers" });
+    for (const text of ["lost", "heard"]) {
+      await redis.publish("news", text);
+      await server.idle();
+    }
+    assert.deepEqual(heard, ["heard"]);
   });
 
   test("spares handshakes, scripts, the store and replicas, and outlasts a restart", async (t) => {
@@ -248,6 +280,26 @@ test("a replica in another process is not cut off once it follows", async (t) =>
   await until("it has the write", async () => (await redis.get("k").catch(String)) === "v");
 });
 
+test("idle() waits for a chain of commands, but not for a blocked one or for ever", async (t) => {
+  const { redis, server, store } = await start(t);
+  const worker = await createClient(server).connect();
+  void worker.blPop("never", 0).catch(() => {});
+  await redis.ping();
+  let last = 500;
+  const count = async () => {
+    while ((await redis.incr("n")) < last);
+  };
+  void count();
+  await server.idle({ timeoutMs: 60_000 });
+  assert.equal(store.get("n"), "500");
+  last = Infinity;
+  const endless = count();
+  await assert.rejects(server.idle({ timeoutMs: 20 }), /not idle after 20 ms/);
+  last = 0;
+  await endless;
+  worker.destroy();
+});
+
 test("a recording is bounded, has no password, and hands out each command once", async (t) => {
   const { redis, server } = await start(t);
   const recording = server.record({ limit: 3 });
@@ -269,67 +321,6 @@ test("a recording is bounded, has no password, and hands out each command once",
   const waiting = recording.next({ command: "get" });
   recording.stop();
   await assert.rejects(waiting, /before the recording stopped/);
-});
-
-describe("tryFaults", () => {
-  test("names the first run that fails or hangs, and repeats it alone", async (t) => {
-    const { redis, server, store } = await start(t, { data: { n: 5 } });
-    let runs = 0;
-    const body = async () => {
-      runs++;
-      await redis.set("k", "v");
-      assert.equal(await redis.incr("n"), 6);
-    };
-    const found = /if the reply to INCR n is lost: .*only: "INCR #1 reply"/s;
-    await assert.rejects(server.tryFaults(body, { timeoutMs: 60_000 }), found);
-    assert.deepEqual([runs, store.get("n")], [5, "5"]);
-    await assert.rejects(
-      server.tryFaults(body, { only: "INCR #1 reply", timeoutMs: 60_000 }),
-      found,
-    );
-    assert.equal(runs, 7);
-    await assert.rejects(
-      server.tryFaults(() => redis.lpop("n")),
-      /without any fault: WRONGTYPE/,
-    );
-    await assert.rejects(
-      server.tryFaults(() => {}),
-      /sends no command/,
-    );
-    store.rpush("jobs", "mail");
-    await assert.rejects(
-      server.tryFaults(() => redis.blpop("jobs", 0)),
-      /reply to BLPOP .* hangs/,
-    );
-  });
-
-  test("knows a script again when the client sends its hash instead", async (t) => {
-    const { redis, server } = await start(t);
-    redis.defineCommand("count", { numberOfKeys: 1, lua: "return redis.call('incr', KEYS[1])" });
-    const counter = redis as Redis & { count(key: string): Promise<number> };
-    const body = async () => assert.equal(await counter.count("n"), 1);
-    for (const only of [undefined, "EVAL #1 reply"])
-      await assert.rejects(
-        server.tryFaults(body, { only, timeoutMs: 60_000 }),
-        /the reply to EVAL.* is lost.*only: "EVAL #1 reply"/s,
-      );
-  });
-
-  test("says what it has left out", async (t) => {
-    const { mock } = t.mock.method(process, "emitWarning", () => {});
-    const { redis, server } = await start(t);
-    let isFirst = true;
-    const body = async () => {
-      if (isFirst) await redis.echo("once");
-      isFirst = false;
-      await redis.get("a");
-    };
-    assert.deepEqual(await server.tryFaults(body, { maxRuns: 3, timeoutMs: 60_000 }), {
-      runs: 1,
-      leftOut: ["ECHO #1 request", "ECHO #1 reply", "GET #1 reply"],
-    });
-    assert.match(String(mock.calls[0]!.arguments[0]), /left out 3 of 4 runs/);
-  });
 });
 
 test("a cluster's nodes share its rules, and each can have its own", async (t) => {

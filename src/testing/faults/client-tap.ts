@@ -3,14 +3,19 @@
  *
  * A request that a rule may select is parked first. The test's function then runs outside the
  * server's turn, and the earlier replies leave before the fault takes hold of the output.
+ *
+ * During a trial, it also follows batches: the requests of a connection that arrive together. Their
+ * replies are held until the last has run, so that the client's next request cannot join them.
  */
 
 import type { Args } from "../../base/args.ts";
 import { fromBinary } from "../../base/bytes.ts";
 import type { Command } from "../../commands/core/command.ts";
+import { FLAG_WRITE } from "../../commands/core/flags.ts";
 import { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
 import { realTime } from "../../env/real-time.ts";
+import { RestSession } from "../../http/session.ts";
 import { REDACTED } from "../../observe/slow-log.ts";
 import { DONE, type Outcome, PARKED } from "../../server/dispatch/outcome.ts";
 import type { RequestTap } from "../../server/dispatch/slow-path.ts";
@@ -20,11 +25,16 @@ import type { SentCommand } from "../types.ts";
 import { isFromNode } from "./node-links.ts";
 import { OutputGate, type ServerTime } from "./output-gate.ts";
 import type { Effect } from "./rule.ts";
+import { details } from "./selector.ts";
+
+/** With "hold", a batch runs only once it is released. */
+export type Batching = "off" | "follow" | "hold";
 
 /** What the test has ordered for a server. */
 export type Orders = {
   readonly isCutOff: boolean;
-  /** Whether there is a rule or a recording. */
+  readonly batching: Batching;
+  /** Whether there is a rule, a recording or a trial. */
   readonly isWatched: boolean;
   /** Whether a rule has this command among its names. */
   isNamed(command: string): boolean;
@@ -39,10 +49,21 @@ type Request = {
   phase: "choosing" | "chosen" | "running";
 };
 
+type Batch = {
+  /** Only the first is known while the batch is held. */
+  readonly commands: SentCommand[];
+  phase: "held" | "running" | "losing";
+};
+
+/** A connection that a fault has closed, and that no new one has replaced. In real time. */
+export type Absence = { readonly openedMs: number; readonly closedMs: number };
+
 type Line = {
   /** A lost connection runs no more requests. */
-  phase: "new" | "handshake" | "open" | "lost";
+  phase: "new" | "handshake" | "open" | "lost" | "closed";
+  readonly openedMs: number;
   request: Request | null;
+  batch: Batch | null;
   gate: OutputGate | null;
 };
 
@@ -50,6 +71,10 @@ type Line = {
 const HANDSHAKE =
   /^(?:auth|client|cluster|command|hello|info|quorum|readonly|role|scope|select|sentinel)\b/;
 const ALWAYS_EXEMPT = /^(?:quit|p?sync|replconf|restore-asking)$/;
+const WRITING_SCRIPT = /^(?:eval|evalsha|fcall)$/;
+const ABSENCES_MAX = 1000;
+/** A batch that takes more turns than this waits for the test, so it is polled less often. */
+const BATCH_TURNS = 100;
 
 function endsHandshake({ name }: Command): boolean {
   return name !== "ping" && !HANDSHAKE.test(name);
@@ -60,12 +85,20 @@ function isClient(session: ClientSession): boolean {
   return session.isConnection === true && !session.isStream && !isFromNode(session.link);
 }
 
+/** The server can go on with a request of this client, without another client or a timeout. */
+function isWorking(client: ClientSession): boolean {
+  return !client.isClosing && (client.output.isHolding || (client.hasWork && !client.isHeldUp));
+}
+
 export class ClientTap implements RequestTap {
+  readonly absences: Absence[] = [];
   readonly #server: ServerThread;
   readonly #orders: Orders;
   readonly #time: ServerTime;
   readonly #port: number;
   readonly #lines = new WeakMap<Session, Line>();
+  /** Counts new connections and requests. */
+  #events = 0;
 
   constructor(server: ServerThread, port: number, orders: Orders, time: ServerTime) {
     this.#server = server;
@@ -82,7 +115,9 @@ export class ClientTap implements RequestTap {
     if (line === undefined) {
       const last = this.#server.context.commands.list[client.state.lastCommand];
       const phase = last === undefined ? "new" : endsHandshake(last) ? "open" : "handshake";
-      line = { phase, request: null, gate: null };
+      line = { phase, openedMs: realTime.nowMs(), request: null, batch: null, gate: null };
+      this.#events++;
+      this.absences.pop();
       this.#lines.set(session, line);
     }
     return line;
@@ -90,9 +125,27 @@ export class ClientTap implements RequestTap {
 
   #gateOf(client: ClientSession, line: Line): OutputGate {
     // The connection may yet turn out to be a replica's.
-    const isHeld = (): boolean => this.#orders.isCutOff && isClient(client);
-    line.gate ??= new OutputGate(client.link, this.#time, isHeld);
+    const isHeld = (): boolean =>
+      (this.#orders.isCutOff && isClient(client)) ||
+      (line.batch !== null && line.batch.phase !== "held");
+    line.gate ??= new OutputGate(client.link, this.#time, isHeld, () =>
+      this.#closing(client, line),
+    );
     return line.gate;
+  }
+
+  #closing({ link }: ClientSession, line: Line): void {
+    if (line.phase === "closed") return;
+    line.phase = "closed";
+    // The end of the session alone would be answered with a 503. An HTTP client need not return.
+    if (link instanceof RestSession) {
+      link.wire.destroy();
+      return;
+    }
+    // The connections that are open now replace none.
+    this.#clients();
+    this.absences.push({ openedMs: line.openedMs, closedMs: realTime.nowMs() });
+    if (this.absences.length > ABSENCES_MAX) this.absences.shift();
   }
 
   /** Follows the handshake, and tells whether rules and recordings skip this request. */
@@ -108,17 +161,19 @@ export class ClientTap implements RequestTap {
   before(session: Session, command: Command, args: Args): Outcome | string | null {
     const [client, line] = [session as ClientSession, this.#lineOf(session)];
     if (line === null) return null;
-    if (line.phase === "lost") return DONE;
+    if (line.phase === "lost" || line.phase === "closed") return DONE;
     if (this.#orders.isCutOff) {
       this.#gateOf(client, line);
       return PARKED;
     }
     if (line.request === null) {
+      this.#events++;
       if (this.#isExempt(line, command) || !this.#orders.isWatched) return null;
-      line.request = this.#begin(client, this.#describe(session, command, args));
+      const batch = this.#batchOf(client, line);
+      line.request = this.#begin(client, this.#describe(client, command, args, batch));
     }
     const { request } = line;
-    if (request.phase === "choosing") return PARKED;
+    if (request.phase === "choosing" || line.batch?.phase === "held") return PARKED;
     if (request.phase === "running" || request.effect === null) return null;
     if (client.output.isHolding) {
       realTime.hold(1, () => this.#time.soon(() => client.resume()));
@@ -126,6 +181,34 @@ export class ClientTap implements RequestTap {
     }
     request.phase = "running";
     return this.#apply(client, line, request.effect);
+  }
+
+  /** The commands of the batch that the connection's next request joins. */
+  #batchOf(client: ClientSession, line: Line): SentCommand[] {
+    const { batching } = this.#orders;
+    if (batching === "off") return [];
+    if (line.batch === null) {
+      this.#gateOf(client, line);
+      line.batch = { commands: [], phase: batching === "hold" ? "held" : "running" };
+      if (batching === "follow") this.#awaitBatchEnd(client, line, 0);
+    }
+    return line.batch.commands;
+  }
+
+  #awaitBatchEnd(client: ClientSession, line: Line, turns: number): void {
+    realTime.wake(turns < BATCH_TURNS ? 0 : 1, () => {
+      if (isWorking(client) && this.#orders.batching !== "off") {
+        this.#awaitBatchEnd(client, line, turns + 1);
+        return;
+      }
+      if (line.batch!.phase === "losing") {
+        line.phase = "lost";
+        line.gate!.loseOutput();
+      }
+      this.#events++;
+      line.batch = null;
+      line.gate!.release();
+    });
   }
 
   #begin(client: ClientSession, sent: SentCommand): Request {
@@ -141,6 +224,11 @@ export class ClientTap implements RequestTap {
 
   #apply(client: ClientSession, line: Line, effect: Effect): Outcome | string | null {
     if (effect.kind === "error") return effect.text;
+    if (effect.kind === "drop subscribers") return null;
+    if (effect.kind === "lose replies") {
+      if (line.batch !== null) line.batch.phase = "losing";
+      return null;
+    }
     const gate = this.#gateOf(client, line);
     if (effect.kind === "delay") gate.next = effect.ms;
     else gate.next = effect.kind === "close" ? "close" : "drop";
@@ -154,19 +242,25 @@ export class ClientTap implements RequestTap {
     line.request = null;
     this.#orders.record(sent);
     if (effect?.kind !== "close" && effect?.kind !== "silence") return;
-    line.phase = "lost";
+    if (line.phase !== "closed") line.phase = "lost";
     // A command that waits has run only when it has its reply, and the gate then closes by itself.
     if (effect.kind === "close" && (session as ClientSession).waitsFor === "nothing")
       line.gate!.close();
   }
 
-  #describe(session: Session, command: Command, args: Args): SentCommand {
+  /** Describes a request, and adds it to `batch`. */
+  #describe(
+    session: ClientSession,
+    command: Command,
+    args: Args,
+    batch: SentCommand[],
+  ): SentCommand {
     const hidden = command.spec.hidden?.(args) ?? [];
     const text = (i: number): string => (hidden.includes(i) ? REDACTED : fromBinary(args.text(i)));
     const keys = new KeyList();
     command.keyPositions(args, keys);
     const names = command.name.toUpperCase().split("|");
-    return {
+    const sent = {
       command: names.join(" "),
       args: Array.from({ length: args.count - names.length }, (_, i) => text(names.length + i)),
       keys: Array.from({ length: keys.count }, (_, k) => text(keys.at[k]!)),
@@ -174,12 +268,38 @@ export class ClientTap implements RequestTap {
       client: session.id,
       port: this.#port,
     };
+    batch.push(sent);
+    details.set(sent, {
+      batch,
+      connectionName: fromBinary(session.name),
+      isHttp: session.isHttp,
+      isWrite: (command.flagBits & FLAG_WRITE) !== 0 || WRITING_SCRIPT.test(command.name),
+    });
+    return sent;
   }
 
-  *#clients(): Iterable<[ClientSession, Line]> {
-    for (const session of [...this.#server.registry.sessions.values()]) {
+  #clients(): [ClientSession, Line][] {
+    return [...this.#server.registry.sessions.values()].flatMap((session) => {
       const line = this.#lineOf(session);
-      if (line !== null) yield [session, line];
+      return line === null ? [] : [[session, line] as [ClientSession, Line]];
+    });
+  }
+
+  /** A number that changes whenever clients do something; NaN while a request is under way. */
+  activity(): number {
+    const clients = this.#clients();
+    const isBusy = ([client, { batch }]: [ClientSession, Line]): boolean =>
+      batch === null ? isWorking(client) : batch.phase !== "held";
+    if (!this.#orders.isCutOff && clients.some(isBusy)) return Number.NaN;
+    // A blocked command that gets its reply adds to the client's commands.
+    return clients.reduce((sum, [{ totals }]) => sum + totals[0] + totals[2], this.#events);
+  }
+
+  dropSubscribers(): void {
+    for (const [client, line] of this.#clients()) {
+      if (client.subscriptions.isEmpty) continue;
+      this.#closing(client, line);
+      client.destroy();
     }
   }
 

@@ -3,7 +3,7 @@ import { StoreError } from "../../api/errors.ts";
 import type { Runner } from "../runner.ts";
 import type { Fault, FaultRule, Recording, RecordOptions } from "../types.ts";
 import { Recorder } from "./recorder.ts";
-import { Rule } from "./rule.ts";
+import { ruleOf } from "./rule.ts";
 import type { Traffic } from "./traffic.ts";
 
 export function trafficOf({ traffic }: Runner, method: string): Traffic {
@@ -13,7 +13,10 @@ export function trafficOf({ traffic }: Runner, method: string): Traffic {
 
 export function addFault(runners: readonly Runner[], fault: Fault): FaultRule {
   const all = runners.map((runner) => trafficOf(runner, "fault"));
-  const rule = new Rule(fault, (name) => runners[0]!.hasCommand!(name));
+  const dropSubscribers = (): void => {
+    for (const traffic of all) traffic.tap?.dropSubscribers();
+  };
+  const rule = ruleOf(fault, (name) => runners[0]!.hasCommand!(name), dropSubscribers);
   for (const traffic of all) traffic.addRule(rule);
   return rule;
 }

@@ -21,13 +21,18 @@ export class OutputGate {
   readonly #queue: Output[] = [];
   readonly #time: ServerTime;
   readonly #isHeld: () => boolean;
+  readonly #closing: () => void;
   readonly #link: Pick<Link, "end" | "write">;
 
-  /** While `isHeld`, nothing leaves. Call `release` when that ends. */
-  constructor(link: Link, time: ServerTime, isHeld: () => boolean) {
+  /**
+   * While `isHeld`, nothing leaves. Call `release` when that ends. `closing` is called just before
+   * `close` takes effect.
+   */
+  constructor(link: Link, time: ServerTime, isHeld: () => boolean, closing: () => void) {
     const destroy = link.destroy.bind(link);
     this.#time = time;
     this.#isHeld = isHeld;
+    this.#closing = closing;
     this.#link = { end: link.end.bind(link), write: link.write.bind(link) };
     link.write = (source, start, end) => {
       this.#write(Uint8Array.from(source.subarray(start, end)));
@@ -39,9 +44,21 @@ export class OutputGate {
     };
     link.end = () => this.#add(this.#link.end);
     link.destroy = () => {
-      for (const { endDelay } of this.#queue.splice(0)) endDelay?.();
+      this.#discard();
       destroy();
     };
+  }
+
+  #discard(): void {
+    for (const { endDelay } of this.#queue.splice(0)) endDelay?.();
+  }
+
+  /** Closes the connection in place of the output that is held, or else of the next. */
+  loseOutput(): void {
+    const hasOutput = this.#queue.length > 0;
+    this.#discard();
+    if (hasOutput) this.close();
+    else this.next = "close";
   }
 
   #write(bytes: Uint8Array): void {
@@ -55,7 +72,10 @@ export class OutputGate {
   /** Closes the connection after the output so far. */
   close(): void {
     this.next = "drop";
-    this.#add(this.#link.end);
+    this.#add(() => {
+      this.#closing();
+      this.#link.end();
+    });
   }
 
   #add(deliver: () => void, delayMs = 0): void {

@@ -6,7 +6,11 @@ import { checkFields, SELECTOR_FIELDS, Selector } from "./selector.ts";
 export type Effect =
   | { readonly kind: "error"; readonly text: string }
   | { readonly kind: "delay"; readonly ms: number }
-  | { readonly kind: "close" | "silence"; readonly runs: boolean };
+  | { readonly kind: "close" | "silence"; readonly runs: boolean }
+  /** The request's whole batch runs, and the connection closes without any of its replies. */
+  | { readonly kind: "lose replies" }
+  /** The request runs as usual, after the connections of all subscribers have closed. */
+  | { readonly kind: "drop subscribers" };
 
 const EFFECTS = ["error", "delay", "close", "silence"] as const;
 
@@ -25,7 +29,27 @@ function effectOf(fault: Fault): Effect {
     throw new RangeError("delay takes milliseconds, 0 or more");
   }
   if (value === "before" || value === "after") return { kind, runs: value === "after" };
-  throw new TypeError(`${kind} is "before" or "after" the command has run`);
+  if (kind === "close" && value === "subscribers") return { kind: "drop subscribers" };
+  const more = kind === "close" ? ', or "subscribers"' : "";
+  throw new TypeError(`${kind} is "before" or "after" the command has run${more}`);
+}
+
+/** `isCommand` tells whether the server has a command of this name. */
+export function ruleOf(
+  fault: Fault,
+  isCommand: (name: string) => boolean,
+  dropSubscribers: () => void,
+): Rule {
+  checkFields("fault", fault, [...SELECTOR_FIELDS, ...EFFECTS, "times"]);
+  const { times = 1 } = fault;
+  if (!(times >= 1 && (Number.isInteger(times) || times === Infinity)))
+    throw new RangeError("times is a whole number from 1, or Infinity");
+  const effect = effectOf(fault);
+  const selector = new Selector(fault);
+  const unknown = selector.names?.find((name) => !isCommand(name));
+  if (unknown !== undefined) throw new TypeError(`fault(): there is no command ${unknown}`);
+  const hit = effect.kind === "drop subscribers" ? dropSubscribers : undefined;
+  return new Rule(selector, effect, times, hit);
 }
 
 export class Rule implements FaultRule {
@@ -34,18 +58,19 @@ export class Rule implements FaultRule {
   readonly #selector: Selector;
   /** 0 once the rule is removed. */
   #times: number;
+  readonly #hit: ((sent: SentCommand) => void) | undefined;
 
-  /** `isCommand` tells whether the server has a command of this name. */
-  constructor(fault: Fault, isCommand: (name: string) => boolean) {
-    checkFields("fault", fault, [...SELECTOR_FIELDS, ...EFFECTS, "times"]);
-    const { times = 1 } = fault;
-    if (!(times >= 1 && (Number.isInteger(times) || times === Infinity)))
-      throw new RangeError("times is a whole number from 1, or Infinity");
-    this.#effect = effectOf(fault);
-    this.#selector = new Selector(fault);
+  /** `hit` is called outside the server's turn, before the effect. */
+  constructor(
+    selector: Selector,
+    effect: Effect,
+    times: number,
+    hit?: (sent: SentCommand) => void,
+  ) {
+    this.#selector = selector;
+    this.#effect = effect;
     this.#times = times;
-    const unknown = this.#selector.names?.find((name) => !isCommand(name));
-    if (unknown !== undefined) throw new TypeError(`fault(): there is no command ${unknown}`);
+    this.#hit = hit;
   }
 
   get isActive(): boolean {
@@ -69,6 +94,7 @@ export class Rule implements FaultRule {
       return { kind: "error", text: toBinary(`ERR the function of a fault has thrown: ${reason}`) };
     }
     this.hits++;
+    this.#hit?.(sent);
     return this.#effect;
   }
 

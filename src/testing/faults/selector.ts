@@ -1,9 +1,43 @@
-/** Selects commands by their name, their keys or a function. */
+/** Selects commands by their name, their keys, their connection or a function. */
 import { toBinary } from "../../base/bytes.ts";
 import { globMatchText } from "../../base/glob.ts";
 import type { CommandSelector, SentCommand } from "../types.ts";
 
-export const SELECTOR_FIELDS: readonly string[] = ["command", "key", "when"];
+export const SELECTOR_FIELDS: readonly string[] = [
+  "command",
+  "connectionName",
+  "key",
+  "when",
+  "write",
+];
+
+/** What the kit knows of a command beyond what it shows to the test. */
+export type Details = {
+  readonly isWrite: boolean;
+  readonly isHttp: boolean;
+  readonly connectionName: string;
+  /** The requests that arrived together with it, itself included. Known only during a trial. */
+  readonly batch: readonly SentCommand[];
+};
+
+export const details: WeakMap<SentCommand, Details> = new WeakMap();
+
+export type Pattern = string | RegExp;
+
+export function checkPattern(name: string, pattern: Pattern | undefined): void {
+  if (pattern !== undefined && typeof pattern !== "string" && typeof pattern?.exec !== "function")
+    throw new TypeError(`${name} is a pattern as in KEYS, or a regular expression`);
+}
+
+export function fits(text: string, pattern: Pattern): boolean {
+  if (typeof pattern !== "string") return text.search(pattern) >= 0;
+  return globMatchText(toBinary(pattern), toBinary(text), false);
+}
+
+/** Clients choose between a script's text and its hash, so EVALSHA counts as EVAL. */
+export function nameOf({ command }: SentCommand): string {
+  return command.replace(/^EVALSHA/, "EVAL");
+}
 
 /** Throws unless `given` is an object with no other fields than these. */
 export function checkFields(method: string, given: unknown, fields: readonly string[]): void {
@@ -17,42 +51,52 @@ export function checkFields(method: string, given: unknown, fields: readonly str
 export class Selector {
   /** In upper case; null for any command. */
   readonly names: readonly string[] | null;
-  readonly #key: CommandSelector["key"];
-  readonly #when: CommandSelector["when"];
+  readonly #conditions: CommandSelector;
 
-  constructor({ command, key, when }: CommandSelector) {
+  constructor({ command, connectionName, key, when, write }: CommandSelector) {
     const names = command === undefined ? null : [command].flat();
     if (names?.some((name) => typeof name !== "string"))
       throw new TypeError("command is a name, or a list of names");
-    if (key !== undefined && typeof key !== "string" && typeof key?.exec !== "function")
-      throw new TypeError("key is a pattern as in KEYS, or a regular expression");
+    checkPattern("key", key);
+    checkPattern("connectionName", connectionName);
     if (when !== undefined && typeof when !== "function") throw new TypeError("when is a function");
+    if (write !== undefined && typeof write !== "boolean")
+      throw new TypeError("write is true or false");
     this.names = names?.map((name) => name.toUpperCase().replace("|", " ")) ?? null;
-    this.#key = key;
-    this.#when = when;
+    this.#conditions = { connectionName, key, when, write };
   }
 
   /** Like `matches`, but without calling the test's function. */
-  mayMatch({ command, keys }: SentCommand): boolean {
-    const pattern = this.#key;
-    const isNamed = (name: string): boolean => command === name || command.startsWith(`${name} `);
-    if (this.names?.some(isNamed) === false) return false;
-    if (pattern === undefined) return true;
-    return keys.some((key) =>
-      typeof pattern === "string"
-        ? globMatchText(toBinary(pattern), toBinary(key), false)
-        : key.search(pattern) >= 0,
+  mayMatch(sent: SentCommand): boolean {
+    const { connectionName, key, write } = this.#conditions;
+    const known = details.get(sent)!;
+    const isNamed = (name: string): boolean =>
+      sent.command === name || nameOf(sent) === name || sent.command.startsWith(`${name} `);
+    return (
+      (this.names === null || this.names.some(isNamed)) &&
+      (write === undefined || write === known.isWrite) &&
+      (connectionName === undefined || fits(known.connectionName, connectionName)) &&
+      (key === undefined || sent.keys.some((each) => fits(each, key)))
     );
   }
 
   matches(sent: SentCommand): boolean {
-    return this.mayMatch(sent) && (this.#when === undefined || Boolean(this.#when(sent)));
+    const { when } = this.#conditions;
+    return this.mayMatch(sent) && (when === undefined || Boolean(when(sent)));
   }
 }
 
-/** A command on one line, for an error message. */
-export function showCommand({ args, command }: SentCommand): string {
+const BATCH_SHOWN = 6;
+
+/** A command on one line, for an error message. A script's keys say more than its text or hash. */
+export function showCommand({ args, command, keys }: SentCommand): string {
   const word = (text: string): string => (/^[!-~]+$/.test(text) ? text : JSON.stringify(text));
-  const line = [command, ...args.slice(0, 20).map((arg) => word(arg.slice(0, 100)))].join(" ");
+  const [head, words] = command.startsWith("EVAL") ? [`${command} …`, keys] : [command, args];
+  const line = [head, ...words.slice(0, 20).map((arg) => word(arg.slice(0, 100)))].join(" ");
   return line.length > 100 ? `${line.slice(0, 100)}…` : line;
+}
+
+export function showBatch(batch: readonly SentCommand[]): string {
+  const shown = batch.slice(0, BATCH_SHOWN).map(showCommand).join("; ");
+  return batch.length > BATCH_SHOWN ? `${shown}; and ${batch.length - BATCH_SHOWN} more` : shown;
 }

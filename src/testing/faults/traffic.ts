@@ -2,12 +2,22 @@
  * The rules and recordings of one server, which outlast its restarts. A cluster's nodes share some.
  */
 import type { SentCommand } from "../types.ts";
-import type { ClientTap, Orders } from "./client-tap.ts";
+import type { Batching, ClientTap, Orders } from "./client-tap.ts";
 import type { Recorder } from "./recorder.ts";
 import type { Effect, Rule } from "./rule.ts";
 
+/** A call of `tryFaults` or `tryRaces`, as its server sees it. */
+export type RunningTrial = {
+  readonly batching: Batching;
+  /** Its test has ended, though its last run may still go on. */
+  readonly isOver: boolean;
+  /** Resolves once the trial has left the server. Does nothing if the trial calls it. */
+  interrupt(): Promise<void>;
+};
+
 export class Traffic implements Orders {
   isCutOff = false;
+  trial: RunningTrial | null = null;
   #rules: Rule[] = [];
   #recorders: Recorder[] = [];
   /** Null until the first order, so that a server without any keeps its fast path. */
@@ -19,7 +29,18 @@ export class Traffic implements Orders {
     this.#newTap = newTap;
   }
 
+  /** Null while the server is down. */
+  get tap(): ClientTap | null {
+    this.#tap ??= this.#newTap();
+    return this.#tap;
+  }
+
+  get batching(): Batching {
+    return this.trial?.batching ?? "off";
+  }
+
   get isWatched(): boolean {
+    if (this.trial !== null) return true;
     return [...this.#rules, ...this.#recorders].some(({ isActive }) => isActive);
   }
 
@@ -41,8 +62,7 @@ export class Traffic implements Orders {
   setCutOff(isCutOff: boolean): void {
     if (isCutOff === this.isCutOff) return;
     this.isCutOff = isCutOff;
-    this.#tap ??= this.#newTap();
-    this.#tap?.followCutOff();
+    this.tap?.followCutOff();
   }
 
   isNamed(command: string): boolean {
@@ -70,6 +90,7 @@ export class Traffic implements Orders {
 
   /** The test file has ended. */
   end(): void {
+    void this.trial?.interrupt();
     for (const recorder of this.#recorders.splice(0)) recorder.stop();
     this.endFaults();
   }

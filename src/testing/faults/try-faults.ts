@@ -1,128 +1,179 @@
 /** `tryFaults()`: runs a test's body once for each request and each reply that could get lost. */
 
 import { warnApplication } from "../../env/log.ts";
-import { realTime } from "../../env/real-time.ts";
-import type { Faulty, SentCommand, Snapshot, TriedFaults, TryFaultsOptions } from "../types.ts";
-import { checkFields, showCommand } from "./selector.ts";
+import type { FaultRun, SentCommand, TriedFaults, TryFaultsOptions } from "../types.ts";
+import { TIMEOUT_MS } from "./idle.ts";
+import { addRecording } from "./orders.ts";
+import { type Effect, Rule } from "./rule.ts";
+import {
+  checkFields,
+  details,
+  nameOf,
+  SELECTOR_FIELDS,
+  Selector,
+  showBatch,
+  showCommand,
+} from "./selector.ts";
+import { checkCount, type Failure, failureOf, type Subject, Trial } from "./trial.ts";
 
-type Target = Pick<Faulty, "fault" | "record"> & {
-  snapshot(): Promise<Snapshot>;
-  restore(snapshot: Snapshot): Promise<void>;
-};
+type Body = (run: FaultRun) => unknown;
 
-/** A command is known by its name and count, since its arguments may differ from run to run. */
+const EFFECTS = {
+  request: { kind: "close", runs: false },
+  reply: { kind: "lose replies" },
+  split: { kind: "close", runs: true },
+} as const satisfies Record<string, Effect>;
+
+/**
+ * A command is known by its name and its count among the selected ones, since its arguments may
+ * differ from run to run.
+ */
 type Run = {
   /** As in "INCR #2 reply". */
   readonly name: string;
-  readonly sent: SentCommand;
+  readonly command: string;
   readonly nth: number;
-  readonly lost: "request" | "reply";
+  readonly lost: keyof typeof EFFECTS;
+  /** A "duplicate" has the same fault as another run, or one that no network causes. */
+  readonly kind: "whole" | "split" | "duplicate";
 };
 
+const OPTIONS = [...SELECTOR_FIELDS, "bail", "maxRuns", "only", "split", "timeoutMs"];
 const RUNS_MAX = 100;
-const RUN_MS = 3000;
+/** Lets a command that the body does not await arrive within its own run. */
+const QUIET_MS = 5;
 const SHOWN = 5;
 
-/** Clients send a script's text once on each connection, and after that its hash. */
-function nameOf({ command }: SentCommand): string {
-  return command.replace(/^EVALSHA/, "EVAL");
-}
-
-function runsFor(commands: readonly SentCommand[]): Run[] {
+function runsFor(selected: readonly SentCommand[]): Run[] {
   const counts = new Map<string, number>();
-  return commands.flatMap((sent) => {
+  const batches = new Set<unknown>();
+  return selected.flatMap((sent) => {
+    const { batch, isHttp } = details.get(sent)!;
     const command = nameOf(sent);
     const nth = (counts.get(command) ?? 0) + 1;
     counts.set(command, nth);
-    return (["request", "reply"] as const).map((lost) => {
-      return { name: `${command} #${nth} ${lost}`, sent, nth, lost };
+    // A server runs all of an HTTP request or none.
+    const split = isHttp || batch.length === 1 ? "duplicate" : "split";
+    const kinds = {
+      request: sent === batch[0] ? "whole" : split,
+      reply: batches.has(batch) ? "duplicate" : "whole",
+      split,
+    } as const;
+    batches.add(batch);
+    return (["request", "reply", "split"] as const).map((lost) => {
+      return { name: `${command} #${nth} ${lost}`, command, nth, lost, kind: kinds[lost] };
     });
   });
 }
 
-/** Resolves with what the body has thrown, or with null. */
-async function attempt(body: () => unknown, timeoutMs: number): Promise<{ cause: unknown } | null> {
-  let cancel = (): void => {};
-  const hang = new Promise<never>((_, reject) => {
-    cancel = realTime.hold(timeoutMs, () => reject(new Error(`it hangs for ${timeoutMs} ms`)));
-  });
-  try {
-    await Promise.race([hang, body()]);
-    return null;
-  } catch (cause) {
-    return { cause };
-  } finally {
-    cancel();
-  }
+function showFault({ lost }: Run, hit: SentCommand): string {
+  const { batch } = details.get(hit)!;
+  if (lost === "request") return `the request ${showCommand(hit)} is lost`;
+  if (lost === "split") return `a batch is cut off after ${showCommand(hit)}, whose reply is lost`;
+  if (batch.length === 1) return `the reply to ${showCommand(hit)} is lost`;
+  return `the replies to ${showBatch(batch)} are lost`;
 }
 
-function failure(circumstance: string, { cause }: { cause: unknown }, advice = ""): Error {
-  const reason = (cause as Error | undefined)?.message ?? String(cause);
-  return new Error(`The body fails ${circumstance}: ${reason}${advice}`, { cause });
-}
-
-/** Runs the body without a fault, and returns the runs that its commands call for. */
-async function learn(
-  target: Target,
-  body: () => unknown,
-  ms: number,
-  only?: string,
-): Promise<Run[]> {
-  const recording = target.record({ limit: Number.MAX_SAFE_INTEGER });
-  const failed = await attempt(body, ms);
+/** Runs the body without a fault, and returns its commands. */
+async function learn(trial: Trial, body: Body): Promise<SentCommand[]> {
+  await trial.reset();
+  const recording = addRecording(trial.subject.runners, { limit: Number.MAX_SAFE_INTEGER });
+  const failure = await trial.attempt(() => body({ fault: null }));
+  await trial.settle(QUIET_MS);
   recording.stop();
-  if (failed !== null) throw failure("without any fault", failed);
+  if (failure !== null) throw failureOf("The body fails without any fault", failure);
   if (recording.dropped > 0) throw new RangeError("The body sends too much to be recorded");
-  const runs = runsFor(recording.commands).filter(({ name }) => (only ?? name) === name);
-  if (runs.length > 0) return runs;
-  throw new Error(`The body sends no command${only === undefined ? "" : ` for "${only}"`}`);
+  return recording.commands;
 }
 
-/** Returns whether the body has sent the command again. */
-async function tryOne(target: Target, body: () => unknown, run: Run, ms: number): Promise<boolean> {
-  const { lost, name, nth, sent } = run;
-  const command = nameOf(sent);
+/** `hit` is null if the body has not sent the command again. */
+async function tryOne(
+  trial: Trial,
+  body: Body,
+  selector: Selector,
+  run: Run,
+): Promise<{ hit: SentCommand | null; failure: Failure | null }> {
+  await trial.reset();
   let count = 0;
-  const rule = target.fault({
-    command: [command, command.replace(/^EVAL/, "EVALSHA")],
-    when: (other) => nameOf(other) === command && ++count === nth,
-    close: lost === "request" ? "before" : "after",
-  });
-  const failed = await attempt(body, ms);
+  let hit: SentCommand | null = null;
+  const when = (sent: SentCommand): boolean =>
+    !trial.isOver && nameOf(sent) === run.command && selector.matches(sent) && ++count === run.nth;
+  const nth = new Selector({ command: run.command, when });
+  const rule = new Rule(nth, EFFECTS[run.lost], 1, (sent) => (hit = sent));
+  for (const traffic of trial.traffics) traffic.addRule(rule);
+  const failure = await trial.attempt(() => body({ fault: run.name }));
+  const hitInTime = hit;
+  await trial.settle(QUIET_MS);
   rule.remove();
-  if (failed === null) return rule.hits > 0;
-  const advice = `\nRepeat this run with: tryFaults(body, { only: ${JSON.stringify(name)} })`;
-  if (rule.hits === 0) throw failure("in a repeat, before any fault", failed);
-  const what = lost === "request" ? "the request" : "the reply to";
-  throw failure(`if ${what} ${showCommand(sent)} is lost`, failed, advice);
+  if (!trial.isOver) {
+    // This closes a connection whose lost reply has not come, as that of a blocking command.
+    for (const traffic of trial.traffics) traffic.endFaults();
+    await trial.settle(0);
+  }
+  return { hit: failure === null ? hit : hitInTime, failure };
+}
+
+function chooseRuns(all: readonly Run[], { only, split = true }: TryFaultsOptions): Run[] {
+  if (only !== undefined) return all.filter(({ name }) => name === only);
+  const ofKind = (wanted: Run["kind"]): Run[] => all.filter(({ kind }) => kind === wanted);
+  return split ? [...ofKind("whole"), ...ofKind("split")] : ofKind("whole");
+}
+
+function errorOfAll(errors: ReadonlyMap<string, Error>): Error {
+  const all = [...errors.values()];
+  const texts = all.map(({ message }) => message).join("\n\n");
+  const error =
+    all.length === 1
+      ? all[0]!
+      : new Error(`${all.length} runs fail.\n\n${texts}`, { cause: all[0]!.cause });
+  return Object.assign(error, { failed: [...errors.keys()] });
+}
+
+async function tryAll(
+  trial: Trial,
+  body: Body,
+  selector: Selector,
+  options: TryFaultsOptions,
+): Promise<TriedFaults> {
+  const { bail = true, maxRuns = RUNS_MAX, only } = options;
+  // The first run also connects clients, loads scripts and fills caches. Later ones do not.
+  await learn(trial, body);
+  const selected = (await learn(trial, body)).filter((sent) => selector.matches(sent));
+  const all = chooseRuns(runsFor(selected), options);
+  if (all.length === 0) {
+    const wanted = only === undefined ? "that could get a fault" : `for "${only}"`;
+    throw new Error(`The body sends no command ${wanted} when it runs a second time`);
+  }
+  const leftOut: string[] = [];
+  const errors = new Map<string, Error>();
+  for (const run of all.slice(0, maxRuns)) {
+    const { failure, hit } = await tryOne(trial, body, selector, run);
+    if (hit === null) leftOut.push(run.name);
+    if (failure === null) continue;
+    const advice = `\nRepeat this run by adding the option { only: ${JSON.stringify(run.name)} }`;
+    const when = hit === null ? "in a repeat, before any fault" : `if ${showFault(run, hit)}`;
+    errors.set(run.name, failureOf(`The body fails ${when}`, failure, hit === null ? "" : advice));
+    if (bail || failure.hangs) break;
+  }
+  if (errors.size > 0) throw errorOfAll(errors);
+  leftOut.push(...all.slice(maxRuns).map(({ name }) => name));
+  const names = leftOut.slice(0, SHOWN).join(", ") + (leftOut.length > SHOWN ? ", …" : "");
+  if (leftOut.length === all.length)
+    throw new Error(`No fault was tried, since the body did not send its commands again: ${names}`);
+  if (leftOut.length > 0)
+    warnApplication(`tryFaults() has left out ${leftOut.length} of ${all.length} runs: ${names}`);
+  return { runs: all.length - leftOut.length, leftOut };
 }
 
 export async function tryFaults(
-  target: Target,
-  body: () => unknown,
+  subject: Subject,
+  body: Body,
   options: TryFaultsOptions,
 ): Promise<TriedFaults> {
   if (typeof body !== "function") throw new TypeError("tryFaults() takes a function");
-  checkFields("tryFaults", options, ["maxRuns", "only", "timeoutMs"]);
-  const { maxRuns = RUNS_MAX, only, timeoutMs = RUN_MS } = options;
-  if (!Number.isInteger(maxRuns) || maxRuns < 1 || !(timeoutMs > 0 && timeoutMs < Infinity))
-    throw new RangeError("maxRuns and timeoutMs are numbers from 1");
-  const snapshot = await target.snapshot();
-  try {
-    await target.restore(snapshot);
-    const all = await learn(target, body, timeoutMs, only);
-    const leftOut: string[] = [];
-    for (const run of all.slice(0, maxRuns)) {
-      await target.restore(snapshot);
-      if (!(await tryOne(target, body, run, timeoutMs))) leftOut.push(run.name);
-    }
-    leftOut.push(...all.slice(maxRuns).map(({ name }) => name));
-    if (leftOut.length > 0) {
-      const names = leftOut.slice(0, SHOWN).join(", ") + (leftOut.length > SHOWN ? ", …" : "");
-      warnApplication(`tryFaults() has left out ${leftOut.length} of ${all.length} runs: ${names}`);
-    }
-    return { runs: all.length - leftOut.length, leftOut };
-  } finally {
-    await target.restore(snapshot);
-  }
+  checkFields("tryFaults", options, OPTIONS);
+  checkCount("maxRuns", options.maxRuns ?? RUNS_MAX, 1);
+  const selector = new Selector(options);
+  const trial = new Trial(subject, "tryFaults", options.timeoutMs ?? TIMEOUT_MS);
+  return await trial.conduct(() => tryAll(trial, body, selector, options));
 }
