@@ -7,7 +7,7 @@ import { StoreError } from "../api/errors.ts";
 import type { Word } from "../api/words.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { CallHost } from "./call-host.ts";
-import { ReplyReader } from "./reader.ts";
+import { CallReader } from "./reader.ts";
 import { refusalOf } from "./refusals.ts";
 import { type CommandName, RequestWriter } from "./request.ts";
 import { StoreSession } from "./session.ts";
@@ -15,7 +15,7 @@ import { StoreSession } from "./session.ts";
 export class Caller {
   readonly thread: CallHost;
   readonly session: StoreSession;
-  readonly reader: ReplyReader;
+  readonly reader: CallReader;
   /** The store's own caller, which a view keeps alive: see `dropped-stores.ts`. */
   readonly parent: Caller | null;
   private readonly request: RequestWriter;
@@ -26,7 +26,7 @@ export class Caller {
     this.thread = thread;
     this.session = new StoreSession(server.context, { id, row, db });
     const work = <T>(run: () => T): T => thread.work(run);
-    this.reader = new ReplyReader(thread.reply, work);
+    this.reader = new CallReader(thread.reply, work);
     const { memory } = server.dispatcher;
     const { store } = server.context;
     this.request = new RequestWriter(store.heap, work, (bytes) => memory.admitArgument(bytes));
@@ -49,7 +49,7 @@ export class Caller {
   }
 
   /** Runs a command, and returns the reader that has its reply. */
-  send(name: CommandName, words: readonly Word[]): ReplyReader {
+  send(name: CommandName, words: readonly Word[]): CallReader {
     this.begin(name);
     for (const word of words) this.request.add(word);
     this.run();

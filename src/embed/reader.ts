@@ -41,7 +41,7 @@ class HeapDecoder extends ReplyDecoder {
   }
 }
 
-export class ReplyReader {
+export class CallReader {
   private readonly reply: Reply;
   private readonly work: HeapWork;
   private readonly decoder = new HeapDecoder((text) => new StoreError(text));

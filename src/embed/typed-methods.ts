@@ -16,7 +16,7 @@ import {
 import { arityOf, checkSurplus } from "../api/surplus.ts";
 import { isUint8Array, listOf, type Text } from "../api/words.ts";
 import type { Caller } from "./caller.ts";
-import type { ReplyReader } from "./reader.ts";
+import type { CallReader } from "./reader.ts";
 import { type CommandName, commandName } from "./request.ts";
 
 /** `this` of a method: a database, or anything at all in a callback. */
@@ -79,14 +79,14 @@ const SET = commandName("SET");
 const SISMEMBER = commandName("SISMEMBER");
 const ZSCORE = commandName("ZSCORE");
 
-function runWithKey(caller: Caller, command: CommandName, key: Text): ReplyReader {
+function runWithKey(caller: Caller, command: CommandName, key: Text): CallReader {
   caller.begin(command);
   caller.add(key);
   caller.runTimeless();
   return caller.reader;
 }
 
-function runWithTwo(caller: Caller, command: CommandName, key: Text, word: Text): ReplyReader {
+function runWithTwo(caller: Caller, command: CommandName, key: Text, word: Text): CallReader {
   caller.begin(command);
   caller.add(key);
   caller.add(word);

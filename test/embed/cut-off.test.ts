@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
-import { ReplyReader } from "../../src/embed/reader.ts";
+import { CallReader } from "../../src/embed/reader.ts";
 import { open, type Store, StoreBroken } from "../../src/entries/index.ts";
 
 function overflow(store: Store): void {
@@ -37,7 +37,7 @@ for (const cutOff of [overflow, timeOut]) {
 
 test("the next call does not get the reply that a cut-off call left unread", async (t) => {
   const store = open({ memoryChunk: "16mb", shards: 16 });
-  t.mock.method(ReplyReader.prototype, "read", () => assert.fail("cut off"));
+  t.mock.method(CallReader.prototype, "read", () => assert.fail("cut off"));
   assert.throws(() => store.append("key", "value"), /cut off/);
   assert.equal(store.get("key"), "value");
   await store.close();

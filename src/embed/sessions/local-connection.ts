@@ -14,7 +14,7 @@ import { requestBytes } from "../../protocol/request.ts";
 import { LOG_FAILS } from "../../server/dispatch/gate.ts";
 import type { ClientSession } from "../../server/session/client-session.ts";
 import type { CallHost, Ending } from "../call-host.ts";
-import { ReplyReader } from "../reader.ts";
+import { CallReader } from "../reader.ts";
 import { LAPSED, NOT_LOGGED, NOT_TAKEN } from "../unconfirmed.ts";
 
 /** Called outside of the store's own work, so that they may use the store. */
@@ -25,7 +25,7 @@ export type LocalEvents = {
 };
 
 const scratch = new Reply();
-const reader = new ReplyReader(scratch, (run) => run());
+const reader = new CallReader(scratch, (run) => run());
 
 /** Throws a TypeError for an invalid argument. */
 export function requestOf(words: readonly Word[]): Uint8Array {
