@@ -8,7 +8,7 @@ import { splitOnWhitespace, withoutByteOrderMark } from "../base/text.ts";
 import { DEFAULT_USER } from "../commands/connection/client-names.ts";
 import type { CommandCatalog, CommandInfo } from "../commands/core/catalog.ts";
 import { NODE_USER } from "../commands/core/hosts/cluster.ts";
-import type { SessionUser, UserInfo, UsersHost } from "../commands/core/hosts/server.ts";
+import type { UserInfo, UsersHost } from "../commands/core/hosts/server.ts";
 import { KeyList } from "../commands/core/key-specs.ts";
 import type { Config } from "../config/config.ts";
 import { splitWords } from "../config/quoting.ts";
@@ -21,9 +21,6 @@ export type UsersLog = {
   publishUser(name: string, rules: readonly string[]): void;
   publishUserGone(name: string): void;
 };
-
-/** The program that a store is embedded in. No rule binds it. */
-export const APPLICATION: SessionUser = { name: DEFAULT_USER, isFree: true };
 
 const FREE: readonly string[] = ["on", "nopass", "~*", "&*", "+@all"];
 

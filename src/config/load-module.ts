@@ -4,6 +4,7 @@
  */
 import { lowerText } from "../base/bytes.ts";
 import type { DirectiveName } from "./directive-name.ts";
+import { directiveValue, findSearchOption } from "./search-options.ts";
 import { directiveNames } from "./table.ts";
 
 type BuiltIn = {
@@ -31,6 +32,9 @@ const BUILT_IN: readonly BuiltIn[] = [
   },
 ];
 
+/** Their arguments need no value. */
+const FLAGS: readonly DirectiveName[] = ["search-no-gc", "search-no-mem-pools"];
+
 export type ModuleLine = {
   readonly title: string;
   readonly settings: readonly (readonly [DirectiveName, string])[];
@@ -57,11 +61,16 @@ export function readModuleLine([path, ...args]: readonly string[]): ModuleLine |
   if (module === undefined)
     return `${file} is not built in, and modules cannot be loaded; remove the line if you do not need it`;
   const settings: [DirectiveName, string][] = [];
-  for (let i = 0; i < args.length; i += 2) {
-    const [name, value] = [directiveOf(module, args[i]!), args[i + 1]];
-    if (name === undefined) return `the argument ${args[i]} of ${module.title} is not supported`;
-    if (value === undefined) return `the argument ${args[i]} of ${module.title} needs a value`;
-    settings.push([name, value]);
+  const isSearch = module.prefixes.includes("search-");
+  for (let i = 0; i < args.length; ) {
+    const argument = args[i++]!;
+    const option = isSearch ? findSearchOption(argument) : undefined;
+    const name = option?.directive.name ?? directiveOf(module, argument);
+    if (name === undefined) return `the argument ${argument} of ${module.title} is not supported`;
+    const isFlag = FLAGS.includes(name) && !/^(?:yes|no|true|false)$/i.test(args[i] ?? "");
+    const value = isFlag ? "yes" : args[i++];
+    if (value === undefined) return `the argument ${argument} of ${module.title} needs a value`;
+    settings.push([name, option === undefined ? value : directiveValue(option.directive, value)]);
   }
   return { title: module.title, settings };
 }

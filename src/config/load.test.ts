@@ -421,8 +421,18 @@ describe("loadmodule", () => {
     assert.ok(loaded.kind === "start");
     assert.equal(loaded.config.number("search-default-dialect"), 2);
     assert.match(loaded.warnings.at(-1)!, /no effect in ZeroHop: search-workers$/);
-    for (const line of ["search-min-prefix 1", "loadmodule redisearch.so MINPREFIX 1"])
-      refused(withFile(line), "r.conf line 1: search-min-prefix: '1' is not supported yet");
+    for (const line of ["search-min-stem-len 1", "loadmodule redisearch.so MINSTEMLEN 1"])
+      refused(withFile(line), "r.conf line 1: search-min-stem-len: '1' is not supported yet");
+  });
+
+  test("takes the names and values of FT.CONFIG, and flags without a value", () => {
+    const line = "loadmodule redisearch.so NOGC MAXEXPANSIONS 9 MINPREFIX 3 PARTIAL_INDEXED_DOCS 1";
+    const config = started(withFile(line));
+    const names = ["no-gc", "max-prefix-expansions", "min-prefix", "partial-indexed-docs"] as const;
+    assert.deepEqual(
+      names.map((name) => config.text(`search-${name}`)),
+      ["yes", "9", "3", "yes"],
+    );
   });
 
   test("is refused by the name of the module, or of the argument", () => {

@@ -2,8 +2,9 @@
  * The session of one view of a handle, which handlers see in place of a connection. It always uses
  * RESP3, has no address, and cannot be postponed, because a call must return its reply.
  */
-import { APPLICATION } from "../acl/users.ts";
+
 import { assert } from "../base/assert.ts";
+import { APPLICATION } from "../commands/connection/client-names.ts";
 import { Subscriptions } from "../commands/core/hosts/pubsub.ts";
 import type { ReplicaOptions } from "../commands/core/hosts/replication.ts";
 import type { SessionUser } from "../commands/core/hosts/server.ts";

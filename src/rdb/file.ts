@@ -162,6 +162,8 @@ export class KeyHead {
   frequency = -1;
 }
 
+const EMPTY_RECORD_BYTES_MAX = 16;
+
 /**
  * Reads a file that comes in pieces. After "key" the caller reads the value with `reader`, and then
  * calls `took`. After "more", or a value that is cut short, it calls `close` and reopens the input
@@ -348,8 +350,14 @@ export class RdbFileReader {
     const isSearch = name === SEARCH_TYPE_NAME;
     this.name = isSearch ? SEARCH_RECORD : SKIPPED_MODULE;
     this.value = name;
+    const { at } = reader;
     if (isSearch) this.searchRecord = { version, fields: readModuleFields(reader).slice(1) };
     else skipModuleFields(reader);
+    if (!isSearch && reader.problem === "none" && reader.at - at <= EMPTY_RECORD_BYTES_MAX) {
+      reader.rewind(at);
+      // After the time of its saving, an empty record has at most counts of zero.
+      if (readModuleFields(reader).every((field, n) => n === 0 || field === 0)) return null;
+    }
     if (reader.problem !== "bad") return this.found("aux");
     return this.fail(`it has a damaged record of the module type ${this.value}`);
   }

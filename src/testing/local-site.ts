@@ -3,10 +3,10 @@
  * network in memory, which is why the test can cut it and run their time forward.
  */
 
-import { APPLICATION } from "../acl/users.ts";
 import { StoreError } from "../api/errors.ts";
 import { toBinary } from "../base/bytes.ts";
 import { serverCommands } from "../commands/all.ts";
+import { APPLICATION } from "../commands/connection/client-names.ts";
 import type { CommandTable } from "../commands/core/table.ts";
 import type { Config } from "../config/config.ts";
 import type { DirectiveName } from "../config/directive-name.ts";

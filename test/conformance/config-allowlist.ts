@@ -10,6 +10,7 @@ export const OTHER_NAMES: readonly string[] = [
   ...["bf-error-rate", "bf-initial-size", "bf-expansion-factor", "cf-initial-size"],
   ...["cf-bucket-size", "cf-max-iterations", "cf-expansion-factor", "cf-max-expansions"],
   ...["search-default-dialect", "search-default-scorer", "search-bm25std-tanh-factor"],
+  ...["search-min-prefix", "search-max-search-results", "search-max-aggregate-results"],
   "commandlog-execution-slower-than",
   "commandlog-slow-execution-max-len",
   "primaryauth",

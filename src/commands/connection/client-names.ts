@@ -6,11 +6,16 @@
  * Redis checks and shows them as C strings, up to the first zero byte. Later bytes are unchecked,
  * and only CLIENT GETNAME returns them.
  */
+
 import type { Args } from "../../base/args.ts";
 import { NAME_BYTES_MAX } from "../../observe/client-table.ts";
+import type { SessionUser } from "../core/hosts/server.ts";
 
 /** The user of a client that has not authenticated as another. */
 export const DEFAULT_USER = "default";
+
+/** The program that a store is embedded in. No rule binds it. */
+export const APPLICATION: SessionUser = { name: DEFAULT_USER, isFree: true };
 
 const FIRST_PRINTABLE = 33;
 const LAST_PRINTABLE = 126;

@@ -1,5 +1,10 @@
 /** FT.AGGREGATE. */
-import { Aggregation, readStep, type Step } from "../../search/aggregation/aggregation.ts";
+import {
+  Aggregation,
+  limitRows,
+  readStep,
+  type Step,
+} from "../../search/aggregation/aggregation.ts";
 import type { CursorOptions } from "../../search/aggregation/cursors.ts";
 import { Columns } from "../../search/query/columns.ts";
 import { parseQuery } from "../../search/query/query-parser.ts";
@@ -44,13 +49,17 @@ export function planAggregate({
       refuse(`${reader.peek()} is not supported on FT.AGGREGATE`);
     else if (!readStep(reader, steps)) readSharedOption(reader, settings);
   }
+  limitRows(steps, settings.aggregateRowsMax);
   const query = parseQuery(definition, text, settings);
   const columns = new Columns(definition, query, settings.dialect);
   columns.addDistances();
   if (isScored) columns.readings.set("__score", (_, score) => score);
   const traversal = traverse(query);
   const aggregation = new Aggregation(traversal, columns, settings.parameters);
-  for (const step of steps) aggregation.add(step);
+  const { target } = settings;
+  // The coordinator of Redis's cluster loads what a FILTER needs.
+  for (const step of steps)
+    aggregation.add(step, target !== null && !(target.isCluster && step.kind === "filter"));
   return { aggregation, traversal, cursor, scoring: isScored ? settings : null };
 }
 

@@ -10,7 +10,7 @@ test("GET has RediSearch's names, values and shapes", () => {
   const client = new TestServer().connect();
   for (const [name, value] of [
     ["TIMEOUT", "500"],
-    ["MINPREFIX", "2"],
+    ["MINPREFIX", "1"],
     ["NOGC", "false"],
     ["_FREE_RESOURCE_ON_THREAD", "true"],
     ["DEFAULT_SCORER", "BM25STD"],
@@ -58,10 +58,10 @@ test("SET refuses what CONFIG SET refuses, and changes nothing then", () => {
   const client = new TestServer().connect();
   const before = client.say("FT.CONFIG GET *");
   assert.equal(client.say("FT.CONFIG SET nosuch 1"), "-Invalid option\r\n");
-  assert.match(client.say("FT.CONFIG SET MINPREFIX 1"), /^-ERR .*'1' is not supported yet/);
+  assert.match(client.say("FT.CONFIG SET MINSTEMLEN 2"), /^-ERR .*'2' is not supported yet/);
   assert.match(client.say("FT.CONFIG SET DEFAULT_DIALECT 5"), /^-ERR .*between 1 and 4/);
   assert.match(client.say("FT.CONFIG SET TIMEOUT soon"), /^-ERR .*integer/);
-  assert.equal(client.say("FT.CONFIG SET MINPREFIX 2"), OK);
+  assert.equal(client.say("FT.CONFIG SET MINSTEMLEN 4"), OK);
   client.say("ACL SETUSER u on nopass ~* +@all -@admin");
   assert.equal(client.say("FT.CONFIG GET *"), before);
   client.say("AUTH u any");

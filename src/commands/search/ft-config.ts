@@ -1,63 +1,20 @@
 /** FT.CONFIG: the `search-*` directives, under the names and in the forms of RediSearch 2. */
-import { lowerText } from "../../base/bytes.ts";
 import type { Config } from "../../config/config.ts";
 import type { DirectiveSpec } from "../../config/directive.ts";
-import type { DirectiveName } from "../../config/directive-name.ts";
-import { SEARCH } from "../../config/directives/modules.ts";
+import { UNLIMITED_RESULTS } from "../../config/directives/modules.ts";
+import { directiveValue, findSearchOption, searchOptions } from "../../config/search-options.ts";
 import { yesNo } from "../../config/value-types.ts";
 import { str } from "../core/grammar.ts";
 import { helpCommand } from "../core/help.ts";
 import type { CommandMeta, CommandSpec } from "../core/spec.ts";
 
-const PREFIX = "search-";
-/** The names that do not follow from the directive's. Two directives never had an option. */
-const IRREGULAR: Partial<Record<DirectiveName, readonly string[]>> = {
-  "search-_info-on-zero-indexes": [],
-  "search-ext-load": ["EXTLOAD"],
-  "search-fork-gc-sleep-before-exit": ["FORKGC_SLEEP_BEFORE_EXIT"],
-  "search-friso-ini": ["FRISOINI"],
-  "search-gc-scan-size": ["GCSCANSIZE"],
-  "search-io-threads": ["SEARCH_IO_THREADS"],
-  "search-max-aggregate-results": ["MAXAGGREGATERESULTS"],
-  "search-max-doctablesize": ["MAXDOCTABLESIZE"],
-  "search-max-prefix-expansions": ["MAXEXPANSIONS", "MAXPREFIXEXPANSIONS"],
-  "search-max-search-results": ["MAXSEARCHRESULTS"],
-  "search-min-prefix": ["MINPREFIX"],
-  "search-min-stem-len": ["MINSTEMLEN"],
-  "search-monitor-expiration": [],
-  "search-no-gc": ["NOGC"],
-  "search-threads": ["SEARCH_THREADS"],
-};
-/** Redis shows a limit on results as "unlimited" if it is negative, or at least this. */
-const RESULTS_MAX = 2 ** 31;
-
-type Option = { readonly name: string; readonly directive: DirectiveSpec };
-
-function allOptions(): Option[] {
-  return SEARCH.filter(({ name }) => name.startsWith(PREFIX)).flatMap((directive) => {
-    const regular = directive.name.slice(PREFIX.length).replaceAll("-", "_").toUpperCase();
-    return (IRREGULAR[directive.name] ?? [regular]).map((name) => ({ name, directive }));
-  });
-}
-
-function findOption(word: string): Option | undefined {
-  const wanted = lowerText(word);
-  return allOptions().find(({ name }) => lowerText(name) === wanted);
-}
-
 function shownValue(config: Config, { name, type }: DirectiveSpec): string | null {
   const text = config.text(name);
   if (type === yesNo) return String(text === "yes");
   if (name === "search-default-scorer") return text.toUpperCase();
-  const isUnlimited = Number(text) < 0 || Number(text) >= RESULTS_MAX;
+  const isUnlimited = Number(text) < 0 || Number(text) >= UNLIMITED_RESULTS;
   if (name.endsWith("-results") && isUnlimited) return "unlimited";
   return text === "" ? null : text;
-}
-
-function directiveValue({ type }: DirectiveSpec, word: string): string {
-  if (type !== yesNo) return word;
-  const lower = lowerText(word);
-  return lower === "true" ? "yes" : lower === "false" ? "no" : word;
 }
 
 const SHARED = {
@@ -84,7 +41,7 @@ const FT_CONFIG_GET: CommandSpec = {
   locks: "none",
   run(session, args, reply) {
     const word = args.text(2);
-    const options = word === "*" ? allOptions() : [findOption(word) ?? []].flat();
+    const options = word === "*" ? searchOptions() : [findSearchOption(word) ?? []].flat();
     const isMap = reply.proto === 3;
     if (isMap) reply.map(options.length);
     else reply.array(options.length);
@@ -103,11 +60,11 @@ const FT_CONFIG_SET: CommandSpec = {
   name: "FT.CONFIG SET",
   summary: "Changes a search directive by its name in RediSearch.",
   differs:
-    "Only DEFAULT_DIALECT, DEFAULT_SCORER and BM25STD_TANH_FACTOR have an effect: limits such as TIMEOUT are stored and ignored. It accepts the same values as CONFIG SET, and refuses the others with its errors.",
+    "Options that tune Redis or cut its answers short, such as TIMEOUT, are stored and have no effect. It accepts the same values as CONFIG SET, and refuses the others with its errors.",
   args: [str("option"), str("value")],
   locks: "none",
   run({ server }, args, reply) {
-    const directive = findOption(args.text(2))?.directive;
+    const directive = findSearchOption(args.text(2))?.directive;
     if (directive === undefined) {
       reply.error("Invalid option");
       return;

@@ -1,6 +1,7 @@
 /** FT.SEARCH. */
 import { formatPrecise } from "../../base/double.ts";
 import { SEARCH_ROWS_MAX } from "../../limits.ts";
+import { checkLimit } from "../../search/aggregation/aggregation.ts";
 import { readDirection } from "../../search/aggregation/reducers.ts";
 import { type Definition, fieldNamed } from "../../search/definitions/definition.ts";
 import type { Document } from "../../search/index/document.ts";
@@ -66,8 +67,7 @@ function readOptions(reader: WordReader, definition: Definition, settings: Query
     else if (reader.take("LIMIT")) {
       options.offset = reader.integer("LIMIT");
       options.count = reader.integer("LIMIT");
-      if (options.count > SEARCH_ROWS_MAX) refuse(`LIMIT exceeds maximum of ${SEARCH_ROWS_MAX}`);
-      if (options.offset > SEARCH_ROWS_MAX) refuse(`OFFSET exceeds maximum of ${SEARCH_ROWS_MAX}`);
+      checkLimit(options, settings.searchRowsMax);
     } else if (reader.take("SORTBY")) {
       options.sortBy = withoutAt(reader.text("SORTBY"));
       options.direction = readDirection(reader);
@@ -84,6 +84,8 @@ function readOptions(reader: WordReader, definition: Definition, settings: Query
     else if (reader.take("WITHCURSOR")) unsupported("WITHCURSOR of FT.SEARCH");
     else readSharedOption(reader, settings);
   }
+  if (settings.searchRowsMax < SEARCH_ROWS_MAX)
+    options.count = Math.min(options.count, settings.searchRowsMax - options.offset);
   return options;
 }
 

@@ -17,6 +17,7 @@ import { refuse, WordReader } from "../../search/word-reader.ts";
 import { replyUsing } from "../core/counted-handler.ts";
 import type { Session } from "../core/session.ts";
 import type { AfterPart, CommandMeta, EachCommand } from "../core/spec.ts";
+import { isRestricted } from "../target/restricted.ts";
 import { checkPermission, checkPlacement, findIndex } from "./index-access.ts";
 import { configuredSettings } from "./query-options.ts";
 
@@ -55,18 +56,21 @@ export type QueryCommand = EachCommand & {
 };
 
 export function requestOf(
-  { isNested, server }: Session,
+  session: Session,
   index: Index,
   words: readonly string[],
   slots: SlotFilter | null = null,
 ): Request {
+  const { isNested, server } = session;
+  server.services.indexes.temporary.use(index.definition);
+  const target = isRestricted(session) ? server.config.target : null;
   // A transaction has reserved the memory that a build would use.
   const strategy = isNested ? "as-is" : "build";
   return {
     index,
     reader: new WordReader(words),
     countCursors: () => server.services.indexes.cursors.count(index.definition.name),
-    defaults: () => configuredSettings(index.definition, server.config),
+    defaults: () => ({ ...configuredSettings(index.definition, server.config), target }),
     traverse: (query) => new Traversal(server.services.indexes, index, query, strategy, slots),
   };
 }

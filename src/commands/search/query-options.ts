@@ -1,6 +1,8 @@
 /** The options that FT.SEARCH and FT.AGGREGATE share. */
 import { upperText } from "../../base/bytes.ts";
 import type { Config } from "../../config/config.ts";
+import { UNLIMITED_RESULTS } from "../../config/directives/modules.ts";
+import { SEARCH_ROWS_MAX } from "../../limits.ts";
 import type { Definition } from "../../search/definitions/definition.ts";
 import { defaultSettings, type QuerySettings } from "../../search/query/query-parser.ts";
 import { scorerNamed } from "../../search/query/scorers.ts";
@@ -24,12 +26,19 @@ export const SHARED_OPTIONS: readonly Argument[] = [
   opt(token("DIALECT", int("dialect"))),
 ];
 
+function limitOf(rows: number): number {
+  return rows < 0 || rows >= UNLIMITED_RESULTS ? Infinity : rows;
+}
+
 export function configuredSettings(definition: Definition, config: Config): QuerySettings {
   const scorer = config.text("search-default-scorer");
   return defaultSettings(definition, {
     dialect: config.number("search-default-dialect"),
     scorer: scorerNamed(upperText(scorer), scorer),
     tanhFactor: config.number("search-bm25std-tanh-factor"),
+    minPrefix: config.number("search-min-prefix"),
+    searchRowsMax: Math.min(limitOf(config.number("search-max-search-results")), SEARCH_ROWS_MAX),
+    aggregateRowsMax: limitOf(config.number("search-max-aggregate-results")),
   });
 }
 

@@ -32,10 +32,8 @@ const WITHOUT_EFFECT: readonly Row[] = [
   ["search-indexer-yield-every-ops", number, "1000"],
   ["search-io-threads", number, "1"],
   ["search-max-aggregate-groups", number, "1000000"],
-  ["search-max-aggregate-results", number, "2147483648"],
   ["search-max-doctablesize", number, "1000000"],
   ["search-max-prefix-expansions", number, "200"],
-  ["search-max-search-results", number, "1000000"],
   ["search-min-operation-workers", number, "4"],
   ["search-no-gc", yesNo, "no"],
   ["search-no-mem-pools", yesNo, "no"],
@@ -61,11 +59,13 @@ const NOT_SUPPORTED: readonly Row[] = [
   ["search-ext-load", optionalText, ""],
   ["search-friso-ini", optionalText, ""],
   ["search-min-phonetic-term-len", number, "3"],
-  ["search-min-prefix", number, "2"],
   ["search-min-stem-len", number, "4"],
   ["search-monitor-expiration", yesNo, "yes"],
   ["search-multi-text-slop", number, "100"],
 ];
+
+/** A limit on results is no limit if it is negative, or at least this. */
+export const UNLIMITED_RESULTS: number = 2 ** 31;
 
 export const SEARCH: readonly DirectiveSpec[] = [
   {
@@ -85,6 +85,27 @@ export const SEARCH: readonly DirectiveSpec[] = [
     type: integer(1, 10_000),
     default: "4",
     summary: "How much the scorer `BM25STD.TANH` stretches its scores.",
+  },
+  {
+    name: "search-min-prefix",
+    type: integer(1, INT64_MAX),
+    default: "1",
+    summary: "A prefix, suffix or infix with fewer bytes matches nothing.",
+    differs: "Redis's default is 2.",
+  },
+  {
+    name: "search-max-search-results",
+    type: number,
+    default: "1000000",
+    summary: "The last match that `FT.SEARCH` can return; a larger `LIMIT` is refused.",
+    differs: "Values above the default, and -1, act like the default.",
+  },
+  {
+    name: "search-max-aggregate-results",
+    type: number,
+    default: String(UNLIMITED_RESULTS),
+    summary:
+      "The last row that `FT.AGGREGATE` can return; a larger `LIMIT` is refused. -1 is no limit.",
   },
   ...specsOf(WITHOUT_EFFECT, "accepted"),
   ...specsOf(NOT_SUPPORTED, "default"),

@@ -2,10 +2,11 @@
  * A connection of a handle to its own thread, without a socket. Calls that wait and subscriptions
  * use one, so the server's sessions do all the waiting, in the same order as for any client.
  */
-import { APPLICATION } from "../../acl/users.ts";
+
 import { StoreError } from "../../api/errors.ts";
 import type { Word } from "../../api/words.ts";
 import { checkWord } from "../../api/words.ts";
+import { APPLICATION } from "../../commands/connection/client-names.ts";
 import type { Link } from "../../env/env.ts";
 import { holdProcess } from "../../env/system.ts";
 import { MAX_CLIENTS } from "../../protocol/errors.ts";

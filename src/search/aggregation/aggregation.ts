@@ -5,6 +5,7 @@
 import { lowerText } from "../../base/bytes.ts";
 import { claimObjects } from "../../base/working-memory.ts";
 import { INDEX_FIELDS_MAX, SEARCH_DEPTH_MAX } from "../../limits.ts";
+import { fieldNamed } from "../definitions/definition.ts";
 import { compareRanks, type Document, type Rank } from "../index/document.ts";
 import { BestItems } from "../query/best-items.ts";
 import { type Columns, readRenamings, withoutAt } from "../query/columns.ts";
@@ -120,6 +121,24 @@ function arrangementOf(steps: Step[]): Arrangement {
   return step;
 }
 
+export function checkLimit(
+  { count, offset }: Pick<Arrangement, "count" | "offset">,
+  most: number,
+): void {
+  if ((count ?? 0) > most) refuse(`LIMIT exceeds maximum of ${most}`);
+  if (offset > most) refuse(`OFFSET exceeds maximum of ${most}`);
+}
+
+/** Makes the steps return at most `most` rows, or refuses a LIMIT that asks for more. */
+export function limitRows(steps: Step[], most: number): void {
+  if (most === Infinity) return;
+  for (const step of steps) if (step.kind === "arrange") checkLimit(step, most);
+  const hasOwn = steps.findLast(({ kind }) => kind === "arrange" || kind === "group")?.kind;
+  const last = arrangementOf(steps);
+  const wanted = last.count ?? (hasOwn === "arrange" ? SORTED_DEFAULT : most);
+  last.count = Math.min(wanted, most - last.offset);
+}
+
 /** Ends the steps with the default LIMIT, unless they have their own. */
 export function withLimit(steps: readonly Step[]): Step[] {
   const limited = [...steps];
@@ -171,8 +190,19 @@ export class Aggregation implements Scope {
     return withoutAt(written);
   }
 
-  add(step: Step): void {
-    const { columns, stages, traversal } = this;
+  /** Redis loads a field for grouping and sorting, but for an expression only if it is SORTABLE. */
+  private needLoaded(name: string): void {
+    const { columns, computed } = this;
+    const field = fieldNamed(columns.definition, name);
+    const isKnown = computed.has(name) || columns.readings.has(name) || columns.hasAll;
+    if (!isKnown && field?.flags.has("SORTABLE") === false)
+      refuse(`Property \`${name}\` not loaded nor in pipeline`);
+    this.need(name);
+  }
+
+  /** With `isStrict`, an expression may use only the fields that Redis would have loaded. */
+  add(step: Step, isStrict = false): void {
+    const { columns, parameters, stages, traversal } = this;
     if (step.kind === "load") {
       if (this.isGrouped) refuse("LOAD cannot be applied after projectors or reducers");
       if (step.renamings === "*") columns.hasAll = true;
@@ -180,7 +210,10 @@ export class Aggregation implements Scope {
     } else if (step.kind === "group") stages.push(this.grouping(step.keys, step.reductions));
     else if (step.kind === "arrange") stages.push(this.arranging(step));
     else {
-      const expression = parseExpression(step.text, this);
+      const expression = parseExpression(
+        step.text,
+        isStrict ? { parameters, need: (name) => this.needLoaded(name) } : this,
+      );
       if (step.kind === "apply") this.computed.add(step.alias);
       stages.push({
         accept(row) {

@@ -48,6 +48,8 @@ export type Definition = {
   filter: Filter | null;
   /** FT.CREATE leaves out the keys that exist. Any later build includes them, as in Redis. */
   skipsInitialScan: boolean;
+  /** How long it may be idle before it is dropped; 0 for ever. */
+  idleSeconds: number;
   /** False with NOOFFSETS, NOFREQS and NOFIELDS. */
   hasPositions: boolean;
   hasFrequencies: boolean;
@@ -114,6 +116,7 @@ export function parseDefinition(words: readonly string[]): Definition {
     payloadField: null,
     filter: null,
     skipsInitialScan: false,
+    idleSeconds: 0,
     hasPositions: true,
     hasFrequencies: true,
     hasFieldMasks: true,
@@ -178,7 +181,7 @@ function readOption(reader: WordReader, definition: Definition): void {
   else if (option === "INDEXALL") {
     if (!reader.take("ENABLE") && !reader.take("DISABLE"))
       refuse("Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
-  } else if (option === "TEMPORARY") unsupported(`${option} of FT.CREATE`);
+  } else if (option === "TEMPORARY") definition.idleSeconds = reader.integer(option, 1);
   else if (!IGNORED.includes(option)) refuse(`Unknown argument \`${word}\``);
 }
 

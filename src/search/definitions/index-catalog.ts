@@ -24,6 +24,8 @@ export type Index = NamedIndex & { readonly id: number };
 
 type Stored = Omit<SavedIndex, "slot"> & { readonly id: number };
 
+const ROW = rangeOf(latin1Bytes("all"));
+
 export function encodeIndexes(
   all: readonly NamedIndex[],
   revision: Revision | null = null,
@@ -147,12 +149,10 @@ export class IndexCatalog {
     const { known, tables } = this;
     let stored: Stored[] = [];
     let revision: Revision | null = null;
-    let bytes: Uint8Array | undefined;
     tables.lock();
     const { serial } = this;
-    tables.each(SIDE_INDEXES, (p) => {
-      bytes = tables.textOf(p);
-    });
+    const p = tables.find(SIDE_INDEXES, ROW);
+    const bytes = p === 0 ? undefined : tables.textOf(p);
     tables.unlock();
     if (bytes !== undefined) [stored, revision] = JSON.parse(latin1(bytes, 0, bytes.length));
     const all = stored.map(({ aliases, id, words }) => ({
@@ -187,14 +187,12 @@ export class IndexCatalog {
     if (mayBeTooLong && encodeIndexes(indexes, revision).length > INDEX_CATALOG_BYTES_MAX)
       refuse(`ERR the definitions of indexes are limited to ${INDEX_CATALOG_BYTES_MAX} bytes`);
     const text = latin1Bytes(json);
-    const name = rangeOf(latin1Bytes("all"));
     let isWritten = true;
     tables.lock();
-    const p = tables.find(SIDE_INDEXES, name);
+    const p = tables.find(SIDE_INDEXES, ROW);
     if (indexes.length === 0 && revision === null) tables.remove(SIDE_INDEXES, p);
     else
-      isWritten =
-        p === 0 ? tables.addText(SIDE_INDEXES, name, 0, text) : tables.changeText(p, text);
+      isWritten = p === 0 ? tables.addText(SIDE_INDEXES, ROW, 0, text) : tables.changeText(p, text);
     if (isWritten) Atomics.store(control, H_INDEXES, serial);
     tables.unlock();
     if (!isWritten) refuse(OOM);

@@ -170,7 +170,9 @@ function readField(from: FieldReader): string[] {
   return [...words, ...known.filter((flag) => options.includes(flag))];
 }
 
-function readIndex(from: FieldReader, lost: string[]): { words: string[]; aliases: string[] } {
+type ReadIndex = { words: string[]; aliases: string[]; hasSynonyms: boolean };
+
+function readIndex(from: FieldReader): ReadIndex {
   const name = from.text();
   const flags = from.integer();
   const schema = from.list(() => readField(from)).flat();
@@ -189,13 +191,12 @@ function readIndex(from: FieldReader, lost: string[]): { words: string[]; aliase
   }
   if (flags & IS_WIDE) words.push("MAXTEXTFIELDS");
   if (flags & HAS_STOPWORDS) words.push("STOPWORDS", ...counted(from.list(() => from.bytes())));
-  if (flags & HAS_SYNONYMS) {
-    from.list(() => [from.text(), from.list(() => from.text())]);
-    lost.push(`the synonyms of the search index ${name}, which are not supported`);
-  }
+  const synonyms =
+    flags & HAS_SYNONYMS ? from.list(() => [from.text(), from.list(() => from.text())]) : [];
   const liveMs = from.integer();
-  if (flags & IS_TEMPORARY) words.push("TEMPORARY", `${liveMs / 1000}`);
-  return { words: [...words, "SCHEMA", ...schema], aliases: from.list(() => from.text()) };
+  if (flags & IS_TEMPORARY) words.push("TEMPORARY", `${Math.ceil(liveMs / 1000)}`);
+  const aliases = from.list(() => from.text());
+  return { words: [...words, "SCHEMA", ...schema], aliases, hasSynonyms: synonyms.length > 0 };
 }
 
 /** `lost` names what cannot be taken over, and why. */
@@ -213,8 +214,11 @@ export function readRedisRecord(
         `their record has version ${version}, and only ${RECORD_VERSION} to ${LAST_VERSION} can be read`,
       );
     for (let n = 0; n < count; n++) {
-      const { aliases, words } = readIndex(from, lost);
-      const definition = attempt(() => parseDefinition(words));
+      const { aliases, hasSynonyms, words } = readIndex(from);
+      // Without its synonyms, an index would silently find less.
+      const definition = attempt(() =>
+        hasSynonyms ? refuse("ERR synonyms are not supported") : parseDefinition(words),
+      );
       if (definition instanceof Refusal)
         lost.push(`the search index ${words[0]}: ${definition.text}`);
       else indexes.push({ definition, aliases });
@@ -258,7 +262,7 @@ function schemaFields(fields: readonly Field[]): ModuleField[] {
   });
 }
 
-function flagsOf({ fields, hasOwnStopwords, options }: Definition): number {
+function flagsOf({ fields, hasOwnStopwords, idleSeconds, options }: Definition): number {
   const some = (test: (field: Field) => boolean, bit: number): number =>
     fields.some(test) ? bit : 0;
   const texts = fields.filter(({ type }) => type === "TEXT").length;
@@ -266,6 +270,7 @@ function flagsOf({ fields, hasOwnStopwords, options }: Definition): number {
   for (const [option, bit] of Object.entries(UNLESS)) if (!options.includes(option)) flags |= bit;
   if (options.includes("NOOFFSETS")) flags &= ~UNLESS.NOHL;
   if (options.includes("MAXTEXTFIELDS") || texts > NARROW_FIELDS) flags |= IS_WIDE;
+  if (idleSeconds > 0) flags |= IS_TEMPORARY;
   flags |= some(({ flags }) => flags.has("PHONETIC"), HAS_PHONETIC);
   flags |= some(({ identifier, name }) => identifier !== name, HAS_RENAMED_FIELD);
   flags |= some(({ type }) => type === "VECTOR", HAS_VECTORS);
@@ -288,7 +293,7 @@ function indexFields({ aliases, definition }: NamedIndex): ModuleField[] {
     ...[languageField, scoreField, payloadField].flatMap((one) => optional(one?.identifier)),
     ...[{ double: definition.score }, LANGUAGES.indexOf(definition.language.name)],
     ...(definition.hasOwnStopwords ? [stopwords.size, ...stopwords] : []),
-    ...[NO_TIMEOUT, aliases.length, ...aliases.map(text)],
+    ...[1000 * definition.idleSeconds || NO_TIMEOUT, aliases.length, ...aliases.map(text)],
   ];
 }
 

@@ -14,6 +14,7 @@ import {
 import type { Field } from "../definitions/definition.ts";
 import type { Analysis } from "../text/analysis.ts";
 import { addSketch, removeSketch } from "../vectors/sketches.ts";
+import { storedBytes } from "../vectors/vectors.ts";
 import {
   addRow,
   DOCUMENT_ROWS,
@@ -86,7 +87,7 @@ export class IndexWriter {
     for (const numbers of analysis?.numbers ?? []) values += numbers.length;
     for (const vectors of analysis?.vectors ?? []) {
       values += vectors.length;
-      floats += vectors.length * (vectors[0]?.length ?? 0);
+      floats += vectors.length * ((vectors[0]?.byteLength ?? 0) >> 2);
     }
     const words = D_WORDS + VALUE_WORDS * values + (analysis === null ? 0 : tailWords(analysis));
     const bytes = 4 * (words + floats) + 3;
@@ -257,7 +258,7 @@ export class IndexWriter {
         memory.rows.bytesOf(document).set(new Uint8Array(vector.buffer), vectorAt);
         put(field, UNLINKED, vectorAt);
         vectorAt += vector.byteLength;
-        this.addToSum(X_VECTOR_BYTES, vectorBytes(field));
+        this.addToSum(X_VECTOR_BYTES, storedBytes(field.shape!));
         if (
           field.shape!.algorithm !== "FLAT" &&
           !addSketch(memory, shard, head, field, document, cell)
@@ -293,7 +294,7 @@ export class IndexWriter {
     let item = header + D_WORDS;
     for (let n = cells[header + D_VALUES]!; n > 0; n--, item += VALUE_WORDS) {
       const field = fields[cells[item]!]!;
-      if (field.shape !== null) this.addToSum(X_VECTOR_BYTES, -vectorBytes(field));
+      if (field.shape !== null) this.addToSum(X_VECTOR_BYTES, -storedBytes(field.shape));
       // A point is two adjacent values, and one record.
       else if (field.type !== "GEO" || n % 2 === 0) memory.addToWord(head, X_RECORDS, -1);
       if (cells[item + V_LINK] === UNLINKED) continue;
@@ -386,8 +387,4 @@ export class IndexWriter {
       });
     }
   }
-}
-
-function vectorBytes({ shape }: Field): number {
-  return Float32Array.BYTES_PER_ELEMENT * shape!.dimensions;
 }

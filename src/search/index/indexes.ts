@@ -41,6 +41,7 @@ import { Heads } from "./heads.ts";
 import { BUILT, IndexMemory, X_DOCUMENTS, X_HASH, X_ID, X_SLOT, X_UNITS } from "./index-memory.ts";
 import { IndexWriter } from "./index-writer.ts";
 import { digestOf } from "./source-digest.ts";
+import { TemporaryIndexes } from "./temporary-indexes.ts";
 
 /** Reads a record; null if it has another type. Fields that expire before `nowMs` are left out. */
 export type ContentReader = (
@@ -72,6 +73,7 @@ const RETRY_MS = 10_000;
 export class Indexes implements IndexHooks {
   readonly catalog: IndexCatalog;
   readonly cursors: Cursors;
+  readonly temporary: TemporaryIndexes;
   readonly store: Store;
   readonly db: Database;
   /** Done in the slice under way. */
@@ -89,6 +91,7 @@ export class Indexes implements IndexHooks {
       newId: () => 1 + store.random.below(0x7fffffff),
       hasRoom: (bytes) => budget.admitsNow(bytes),
     });
+    this.temporary = new TemporaryIndexes(tables, () => store.clock.unixMs);
     this.store = store;
     this.db = store.databases[0]!;
     this.budget = budget;
@@ -111,6 +114,7 @@ export class Indexes implements IndexHooks {
   define(indexes: readonly NamedIndex[], revision: Revision | null): boolean {
     if (!this.catalog.write(indexes, revision)) return false;
     this.cursors.keepOnly(new Set(indexes.map(({ definition }) => definition.name)));
+    this.temporary.keepOnly(indexes);
     const { control, shards } = this.store;
     for (let shard = 0; shard < shards; shard++) markIndexesDue(control, shard);
     return true;
@@ -258,6 +262,7 @@ export class Indexes implements IndexHooks {
     for (let found = this.catalog.prefixes.find(source, start, end); found; found = found.parent) {
       for (const index of found.indexes) {
         const head = this.headOf(shard, index);
+        this.temporary.use(index.definition);
         if (head !== 0) this.update(shard, head, index, latin1(source, start, end), change);
       }
     }

@@ -73,7 +73,7 @@ export class Columns {
   /** By the name in the reply. */
   readonly readings: Map<string, Reading> = new Map();
   hasAll = false;
-  private readonly definition: Definition;
+  readonly definition: Definition;
   private readonly query: Query;
   private readonly asArrays: boolean;
   private readonly added: Set<string> = new Set();

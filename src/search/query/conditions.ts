@@ -15,7 +15,7 @@ import {
   termOf,
   WORD,
 } from "../text/terms.ts";
-import { blobBytes, vectorOfBlob } from "../vectors/vectors.ts";
+import { blobBytes, isMeasurable, vectorOfBlob } from "../vectors/vectors.ts";
 import { numberOf, refuse } from "../word-reader.ts";
 import { waysToSplit } from "./partial-words.ts";
 import {
@@ -213,7 +213,8 @@ export function probeOf(
     refuse(
       `${problem} blob size (${blob.length}) does not match index's expected size (${bytes}).`,
     );
-  const vector = vectorOfBlob(field.shape!, blob) ?? refuse(`${problem} is not finite`);
+  const vector = vectorOfBlob(field.shape!, blob)!;
+  if (!isMeasurable(vector)) refuse(`${problem} is not finite`);
   const probe = { field, vector: new Uint8Array(vector.buffer), alias, radius };
   if (query.probes.push(probe) > PROBES_MAX)
     refuse(`ERR a query is limited to ${PROBES_MAX} vectors`);

@@ -56,7 +56,20 @@ export type QuerySettings = ScoreOptions & {
   /** The fields in which words are sought. */
   fields: readonly Field[];
   readonly parameters: Map<string, string>;
+  /** A shorter prefix, suffix or infix matches nothing. */
+  readonly minPrefix: number;
+  readonly searchRowsMax: number;
+  readonly aggregateRowsMax: number;
+  /** With a target, what Redis refuses is refused, even if it has a right answer. */
+  readonly target: { readonly isCluster: boolean } | null;
 };
+
+type Configured =
+  | "dialect"
+  | "scorer"
+  | "tanhFactor"
+  | "minPrefix"
+  | `${"search" | "aggregate"}RowsMax`;
 
 type Part = QueryNode | null;
 type Fields = readonly Field[];
@@ -72,10 +85,12 @@ const VECTOR_HINTS = [
   "search_buffer_capacity",
 ];
 const EDITS_MAX = 3;
+/** The only places where Redis takes a lone `*`: as the whole query, or the whole filter of KNN. */
+const ONLY_STAR = /^[\s(]*\*[\s)]*(?:$|=>\s*\[)/;
 
 export function defaultSettings(
   definition: Definition,
-  configured: Pick<QuerySettings, "dialect" | "scorer" | "tanhFactor">,
+  configured: Pick<QuerySettings, Configured>,
 ): QuerySettings {
   const { fields, language, payloadField, stopwords } = definition;
   return {
@@ -94,6 +109,7 @@ export function defaultSettings(
     stopwords,
     fields,
     parameters: new Map(),
+    target: null,
   };
 }
 
@@ -114,7 +130,10 @@ class QueryParser {
   private readonly query: Query = queryOfAll();
   /** Where words are sought unless the query names a field. */
   private readonly textFields: Fields;
+  private readonly takesStar: boolean;
   private depth = 0;
+  /** The operands outside of all parentheses, so far. */
+  private operands = 0;
   private parameterBytes = 0;
 
   constructor(definition: Definition, text: string, settings: QuerySettings) {
@@ -122,6 +141,7 @@ class QueryParser {
     this.settings = settings;
     this.tokens = new Tokens(text, settings.dialect);
     this.isFirstDialect = settings.dialect === 1;
+    this.takesStar = settings.target === null || ONLY_STAR.test(text);
     const { fields } = definition.hasFieldMasks ? settings : definition;
     this.textFields = fields.filter(({ type }) => type === "TEXT");
   }
@@ -158,6 +178,7 @@ class QueryParser {
 
   private unary(fields: Fields): Part {
     const { tokens } = this;
+    if (this.depth === 0) this.operands++;
     if (++this.depth > SEARCH_DEPTH_MAX)
       refuse(`ERR a query is limited to ${SEARCH_DEPTH_MAX} levels of nesting`);
     countCondition(this.query);
@@ -190,12 +211,15 @@ class QueryParser {
     if (tokens.is("quoted")) return this.phrase(fields);
     if (tokens.is("%")) return this.fuzzy(fields);
     if (tokens.is("*") && !/[\w$\\\x80-\xff]/.test(tokens.following)) {
+      // After a field it would also match the keys that lack the field.
+      if (fields !== this.textFields || !this.takesStar) tokens.fail();
       tokens.advance();
       this.query.hasWeights = true;
       return EVERYTHING;
     }
     if (tokens.following === "(" && tokens.takeKeyword("ISMISSING")) return this.missing();
     const [text, form] = this.affixed();
+    if (this.isTooShort(text, form)) return NOTHING;
     if (form !== "exact")
       return splitNode(this.query, fields, foldCase(text), form, this.settings.language);
     const parts = [this.word(fields, text)];
@@ -238,6 +262,11 @@ class QueryParser {
     const text = this.quotedOrValue();
     if (tokens.isAdjacent && tokens.take("*")) return [text, isSuffix ? "infix" : "prefix"];
     return [text, isSuffix ? "suffix" : "exact"];
+  }
+
+  private isTooShort(text: string, form: Form): boolean {
+    const isAffix = form === "prefix" || form === "suffix" || form === "infix";
+    return isAffix && text !== "" && text.length < this.settings.minPrefix;
   }
 
   private word(fields: Fields, text: string): Part {
@@ -319,7 +348,7 @@ class QueryParser {
       let [text, form] = this.affixed();
       while (form === "exact" && (tokens.is("word") || this.isParameter))
         text += ` ${this.value()}`;
-      if (field === null) continue;
+      if (field === null || this.isTooShort(text, form)) continue;
       if (text === "" && !isParameter) checkEmpty([field], text, form);
       parts.push(tagNode(this.query, field, text, form));
     } while (tokens.take("|"));
@@ -375,6 +404,8 @@ class QueryParser {
   private nearest(): void {
     const { query, tokens } = this;
     if (this.isFirstDialect) refuse("Syntax error: KNN needs DIALECT 2");
+    const isStrict = this.settings.target !== null;
+    if (isStrict && this.operands > 1) tokens.fail();
     tokens.expect("[");
     if (!tokens.takeKeyword("KNN")) tokens.fail();
     const count = new WordReader([this.value()]).integer("KNN", 0, SEARCH_ROWS_MAX);
@@ -385,7 +416,9 @@ class QueryParser {
     });
     const nearest = { probe, count, effort: field.shape!.effort };
     const set = (name: string, value: WordReader): void => {
-      if (name === "as" || name === "yield_distance_as") probe.alias = value.text(name);
+      if (name === "as" || name === "yield_distance_as") probe.alias = this.alias(value, name);
+      else if (isStrict && name === "ef_runtime" && field.shape!.algorithm === "FLAT")
+        refuse("Error parsing vector similarity parameters: Invalid option");
       else if (name === "ef_runtime" || name === "search_window_size")
         nearest.effort = value.integer(upperText(name), 1);
       else if (!VECTOR_HINTS.includes(name)) unsupported(`the KNN option ${name}`);
@@ -395,6 +428,14 @@ class QueryParser {
     if (tokens.take("=>")) this.attributes(set);
     if (!tokens.is("end")) tokens.fail();
     query.nearest = nearest;
+  }
+
+  /** The name of a distance. */
+  private alias(value: WordReader, option: string): string {
+    const name = value.text(option);
+    if (this.settings.target !== null && fieldNamed(this.definition, name) !== undefined)
+      refuse(`Property \`${name}\` already exists in schema`);
+    return name;
   }
 
   private attributes(set: (name: string, value: WordReader) => void): void {
@@ -428,7 +469,7 @@ class QueryParser {
       else if (name === "inorder") order.inOrder = value.take("TRUE") || value.take("1");
       else if (name === "phonetic") this.setPhonetic(value, fields, firstTerm);
       else if (name === "yield_distance_as" && part?.kind === "ball")
-        part.probe.alias = value.text(name);
+        part.probe.alias = this.alias(value, name);
       else if (!VECTOR_HINTS.includes(name)) unsupported(`the attribute $${name}`);
     });
     return part === null || weight === 1 ? part : { kind: "weight", part, weight };

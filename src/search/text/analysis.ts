@@ -8,7 +8,7 @@ import {
   type Locator,
 } from "../definitions/definition.ts";
 import type { Row, Value } from "../row-values.ts";
-import { vectorOfBlob, vectorOfList } from "../vectors/vectors.ts";
+import { isMeasurable, type Vector, vectorOfBlob, vectorOfList } from "../vectors/vectors.ts";
 import { numberOf } from "../word-reader.ts";
 import { findLanguage, type Language } from "./languages.ts";
 import { pointOf } from "./points.ts";
@@ -55,7 +55,7 @@ export type Analysis = {
   readonly tokens: string[];
   /** By field. GEO has longitude and latitude by turns. */
   readonly numbers: number[][];
-  readonly vectors: Float32Array[][];
+  readonly vectors: Vector[][];
   /** By field, where `hasColumn` and it has a value: that text, or null if it is no short text. */
   readonly columns: Map<number, string | null>;
   /** The weighted number of words. */
@@ -165,7 +165,8 @@ function addValue(analysis: Analysis, definition: Definition, field: Field, valu
       const vector = isOfHash
         ? vectorOfBlob(field.shape!, value)
         : vectorOfList(field.shape!, list);
-      if (vector !== null) analysis.vectors[field.number]!.push(vector);
+      // The other fields still find a key whose vector has a NaN.
+      if (vector !== null && isMeasurable(vector)) analysis.vectors[field.number]!.push(vector);
       return vector !== null;
     }
   }

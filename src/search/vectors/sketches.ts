@@ -24,7 +24,7 @@ import {
 } from "../index/index-memory.ts";
 import type { Probe } from "../query/query-tree.ts";
 import { rotated, rotatedLength } from "./rotation.ts";
-import { dot } from "./vectors.ts";
+import { dot, floatsOf } from "./vectors.ts";
 
 const ROWS = 0;
 const CAPACITY = 1;
@@ -73,7 +73,7 @@ function vectorOf(memory: IndexMemory, block: number, field: Field, row: number)
   const end = rowAt(bitsOf(field), row + 1);
   const document = memory.word(block, end + R_DOCUMENT);
   const at = memory.double(document, memory.word(block, end + R_VALUE) + V_NUMBER);
-  return floatsAt(memory, document, at / 4, field.shape!.dimensions);
+  return floatsOf(field.shape!, memory.rows.bytesOf(document), at);
 }
 
 /** Writes the signs of `x - center`, and returns its squared length. */
@@ -262,7 +262,7 @@ export class SketchQuery {
   private readonly operand: Uint8Array;
 
   constructor({ field, vector }: Probe, effort: number) {
-    const floats = new Float32Array(vector.buffer);
+    const floats = floatsOf(field.shape!, vector, 0);
     const bits = bitsOf(field);
     // The allowance in standard deviations: 0.75 for the default EF_RUNTIME of 10.
     const deviations = 0.75 * Math.log10(effort);

@@ -3,17 +3,16 @@
  * target every request takes the slow path, so the fast path has no check.
  */
 
-import { APPLICATION } from "../../acl/users.ts";
 import type { Args } from "../../base/args.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { lacks } from "../../commands/core/availability.ts";
 import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/core/command.ts";
-import { NODE_USER } from "../../commands/core/hosts/cluster.ts";
 import { KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
 import { clusterRefusal } from "../../commands/target/cluster-rules.ts";
 import { CommandRules, type Refusal } from "../../commands/target/command-rules.ts";
+import { isRestricted } from "../../commands/target/restricted.ts";
 import { type Target, targetNote, UNRESTRICTED } from "../../config/target.ts";
 import { warnApplication } from "../../env/log.ts";
 import { CROSSSLOT } from "../../protocol/errors.ts";
@@ -60,13 +59,13 @@ export class TargetCheck {
 
   /** The error for a command that the target does not offer, whatever its arguments; or null. */
   ofName(session: Session, command: Command, args: Args): string | null {
-    const refusal = this.applies(session) ? this.rulesOf(command).refusalOfName(args) : null;
+    const refusal = isRestricted(session) ? this.rulesOf(command).refusalOfName(args) : null;
     return refusal && this.named(refusal.text);
   }
 
   /** The error that keeps a request from being run or queued, or null. */
   beforeQueue(session: Session, command: Command, args: Args): string | null {
-    const excess = this.target.isServerless && this.applies(session) && excessOf(command, args);
+    const excess = this.target.isServerless && isRestricted(session) && excessOf(command, args);
     if (excess) return this.named(excess);
     const refusal = this.refusalOf(session, command, args);
     return refusal === null || refusal.kind === "call" ? null : this.named(refusal.text);
@@ -82,7 +81,7 @@ export class TargetCheck {
   inScript(session: Session, command: Command, args: Args): string | null {
     const refusal = this.refusalOf(session, command, args);
     if (refusal !== null) return this.named(IN_SCRIPT[refusal.kind] ?? refusal.text);
-    const isBarred = this.applies(session) && lacks(this.target, command.spec.inScripts ?? {});
+    const isBarred = isRestricted(session) && lacks(this.target, command.spec.inScripts ?? {});
     return isBarred ? this.named("ERR This Redis command is not allowed from script") : null;
   }
 
@@ -91,7 +90,7 @@ export class TargetCheck {
    * to this session. Otherwise returns null.
    */
   asCluster(session: Session, text: string): string | null {
-    return this.target.isCluster && this.applies(session) ? this.named(text) : null;
+    return this.target.isCluster && isRestricted(session) ? this.named(text) : null;
   }
 
   /**
@@ -111,11 +110,6 @@ export class TargetCheck {
     return `${text.trimEnd()} ${targetNote(this.target)}`;
   }
 
-  private applies({ isApplying, isSentinel, name, user }: Session): boolean {
-    const isOwn = user === APPLICATION || user.name === NODE_USER;
-    return !isApplying && isSentinel !== true && !isOwn && name !== UNRESTRICTED;
-  }
-
   private rulesOf(command: Command): CommandRules {
     if (!this.rules.has(command)) this.rules.set(command, new CommandRules(this.target, command));
     return this.rules.get(command)!;
@@ -124,7 +118,7 @@ export class TargetCheck {
   private refusalOf(session: Session, command: Command, args: Args): Refusal | null {
     const { target } = this;
     const isScript = command.locks === LOCKS_SCRIPT;
-    if (!this.applies(session) || command.traits.isBetweenNodes) return null;
+    if (!isRestricted(session) || command.traits.isBetweenNodes) return null;
     if (isScript && args.head(1, OWN_SCRIPT.length) === OWN_SCRIPT) return null;
     const rules = this.rulesOf(command);
     const ofName = rules.refusalOfName(args);

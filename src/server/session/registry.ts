@@ -3,10 +3,11 @@
  * killed, idle or using too much memory. It is also a session's interface to its thread.
  */
 
-import { APPLICATION, type Users } from "../../acl/users.ts";
+import type { Users } from "../../acl/users.ts";
 import { clear } from "../../base/arrays.ts";
 import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
+import { APPLICATION } from "../../commands/connection/client-names.ts";
 import type { ClientPlace, ClientsHost, Popped } from "../../commands/core/hosts/connection.ts";
 import type { Link } from "../../env/env.ts";
 import { MAIL_KILL, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
@@ -33,6 +34,7 @@ import { closeKilled } from "./lifecycle.ts";
 import { MemoryPressure } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import { SessionMoves, type SessionPipe } from "./moves.ts";
+import { OwnCalls } from "./own-calls.ts";
 import type { Pause } from "./pause.ts";
 import { acceptsPeer, PROTECTED_MODE_ERROR } from "./protected-mode.ts";
 import { forgetJoined } from "./pushes.ts";
@@ -118,6 +120,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   /** Sessions with output to send. */
   private readonly dueSessions: ClientSession[] = [];
   private readonly pushedSessions: ClientSession[] = [];
+  readonly ownCalls: OwnCalls;
   private readonly unclaimed: Unclaimed;
   private responder: BusyResponder | null = null;
   private isSending = false;
@@ -171,10 +174,14 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       after: (ms, run) => host.after(ms, run),
       readClock: () => dispatcher.readClock(),
     });
+    this.ownCalls = new OwnCalls(context, {
+      soon: (run) => host.soon(run),
+      connect: (link) => this.connect(link, -1, false, true),
+    });
     this.unclaimed = new Unclaimed(context, {
       after: (ms, run) => host.after(ms, run),
       soon: (run) => host.soon(run),
-      connect: (link) => this.connect(link, -1, false, true),
+      calls: this.ownCalls,
     });
     this.moves = this.openMoves();
     const meterHost = {

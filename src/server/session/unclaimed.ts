@@ -1,16 +1,9 @@
-/**
- * Puts back elements that another thread popped for a blocked client that had already left. This
- * class acts as a client itself, so the write is checked, logged and offered to the next waiter
- * like any other.
- */
-import { APPLICATION } from "../../acl/users.ts";
+/** Puts back elements that another thread popped for a blocked client that had already left. */
 import { latin1 } from "../../base/bytes.ts";
 import type { Popped } from "../../commands/core/hosts/connection.ts";
 import { quote } from "../../config/quoting.ts";
-import type { Link } from "../../env/env.ts";
-import { requestBytes } from "../../protocol/request.ts";
 import type { ThreadContext } from "../context.ts";
-import type { ClientSession } from "./client-session.ts";
+import type { OwnCall, OwnCalls } from "./own-calls.ts";
 
 const RETRY_MS = 1000;
 /** Errors that are worth a retry: nothing was written, and the cause may go away. */
@@ -19,15 +12,13 @@ const TEMPORARY = /^(OOM|NOREPLICAS|MISCONF|BUSY|TRYAGAIN|CLUSTERDOWN|ERR max nu
 export type UnclaimedHost = {
   after(ms: number, run: () => void): void;
   soon(run: () => void): void;
-  connect(link: Link): ClientSession | null;
+  readonly calls: OwnCalls;
 };
-
-type Return = { readonly database: number; readonly words: readonly string[] };
 
 export class Unclaimed {
   private readonly context: ThreadContext;
   private readonly host: UnclaimedHost;
-  private readonly waiting: Return[] = [];
+  private readonly waiting: OwnCall[] = [];
 
   constructor(context: ThreadContext, host: UnclaimedHost) {
     this.context = context;
@@ -45,21 +36,11 @@ export class Unclaimed {
   }
 
   private writeAll(): void {
-    for (const each of this.waiting.splice(0).reverse()) this.write(each);
+    for (const each of this.waiting.splice(0).reverse())
+      this.host.calls.send(each, (error) => error !== null && this.refused(each, error));
   }
 
-  private write(each: Return): void {
-    const [command, ...rest] = each.words;
-    const close = (): void => this.host.soon(() => session?.destroy());
-    const session = this.host.connect(linkFor((error) => this.refused(each, error), close));
-    if (session === null) return;
-    session.login(APPLICATION);
-    session.db = each.database;
-    const bytes = requestBytes([this.context.commands.calledName(command!), ...rest]);
-    session.onData(bytes, bytes.length);
-  }
-
-  private refused(each: Return, error: string): void {
+  private refused(each: OwnCall, error: string): void {
     if (!TEMPORARY.test(error)) {
       const what = `what was popped from ${quote(each.words[1]!)} for a closed connection`;
       this.context.log("warning", `Failed to put back ${what}: ${error}`);
@@ -82,30 +63,4 @@ function stringsOf(reply: string): string[] {
     at += Number(line) + 2;
   }
   return strings;
-}
-
-/** A link that takes one reply, and only checks it for an error. */
-function linkFor(failed: (error: string) => void, end: () => void): Link {
-  const write = (source: Uint8Array, from: number, to: number): boolean => {
-    const error = /^-(.*)/m.exec(latin1(source, from, to));
-    if (error !== null) failed(error[1]!);
-    end();
-    return true;
-  };
-  return {
-    remote: "?:0",
-    local: "?:0",
-    descriptor: -1,
-    write,
-    writeShared(chunk, done) {
-      write(chunk, 0, chunk.length);
-      done();
-    },
-    pending: () => 0,
-    unsent: () => 0,
-    pause: () => {},
-    resume: () => {},
-    end,
-    destroy: () => {},
-  };
 }

@@ -130,7 +130,7 @@ export class ServerThread {
       host,
     });
     const { registry } = this;
-    this.house = new Housekeeping(context, dispatcher);
+    this.house = new Housekeeping(context, dispatcher, this.registry.ownCalls);
     const channels = openChannels(context, events, tables);
     this.openJobs(channels, locks);
     const tracking = openTracking(registry, tables, host);

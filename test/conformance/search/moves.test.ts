@@ -27,13 +27,9 @@ const DEFINITIONS = [
   "FT.CREATE b ON JSON NOHL MAXTEXTFIELDS SCHEMA " +
     "$.v AS v VECTOR FLAT 6 TYPE FLOAT64 DIM 3 DISTANCE_METRIC IP $.h[*] AS h VECTOR HNSW 12 " +
     "TYPE FLOAT16 DIM 5 DISTANCE_METRIC COSINE M 11 EF_CONSTRUCTION 123 EF_RUNTIME 17 $.t AS t TAG",
-  "FT.CREATE d PREFIX 1 d: SCHEMA t TEXT",
-];
-const REFUSED = [
-  "FT.CREATE c SCHEMA s GEOSHAPE FLAT",
   "FT.CREATE e TEMPORARY 1000 SCHEMA t TEXT",
-  "FT.SYNUPDATE d g1 hi hello",
 ];
+const REFUSED = ["FT.CREATE c SCHEMA s GEOSHAPE FLAT", "FT.SYNUPDATE d g1 hi hello"];
 
 async function schemasOf(server: Server) {
   const client = await server.connect();
@@ -54,8 +50,7 @@ async function assertMoved(server: Server) {
 }
 
 function assertNamed(log: string) {
-  for (const loss of [/index c: .*GEOSHAPE/, /index e: .*TEMPORARY/, /synonyms of .* index d/])
-    assert.match(log, loss);
+  for (const loss of [/index c: .*GEOSHAPE/, /index d: .*synonyms/]) assert.match(log, loss);
 }
 
 function startFrom(snapshot: Buffer) {
@@ -90,7 +85,7 @@ test("only rdb-save-redis-indexes writes Redis's record, which alone brings the 
 });
 
 test("a full sync brings the indexes, and a refused definition does not end the link", async (t) => {
-  const stream = [...REFUSED, "FT.ALTER d SCHEMA ADD s GEOSHAPE", "SET last 1"];
+  const stream = [...REFUSED, "FT.ALTER e SCHEMA ADD s GEOSHAPE", "SET last 1"];
   let syncs = 0;
   const primary = createServer((socket) => {
     socket.on("error", () => {});
@@ -113,7 +108,7 @@ test("a full sync brings the indexes, and a refused definition does not end the 
   await until("the stream is applied", async () => (await say(replica, "EXISTS", "last")) === ":1");
   await assertMoved(server);
   assertNamed(server.output());
-  assert.match(server.output(), /Skipping a definition of the search index e: .*TEMPORARY/);
+  assert.match(server.output(), /Skipping a definition of the search index e: .*GEOSHAPE/);
   assert.equal(await figure(replica, "master_link_status"), "up");
   assert.equal(syncs, 1);
   await server.stop();

@@ -20,6 +20,8 @@ import {
 import { statIndex } from "../../../observe/counters.ts";
 import type { ThreadContext } from "../../context.ts";
 import type { Dispatcher } from "../../dispatch/dispatcher.ts";
+import type { OwnCalls } from "../../session/own-calls.ts";
+import { IdleIndexes } from "./idle-indexes.ts";
 
 /** Records freed or expired under one lock. */
 const SLICE_RECORDS = 512;
@@ -47,6 +49,7 @@ export class Housekeeping {
   isExpiring = true;
   private readonly context: ThreadContext;
   private readonly dispatcher: Dispatcher;
+  private readonly idleIndexes: IdleIndexes;
   private readonly idleMemory: IdleMemory;
   private expiryShard: number;
   /** This thread maintains every `shareStep`th shard, starting at `shareFirst`. */
@@ -62,8 +65,9 @@ export class Housekeeping {
   private commandsAtBacklog = -1;
   private peakSpans = 0;
 
-  constructor(context: ThreadContext, dispatcher: Dispatcher) {
+  constructor(context: ThreadContext, dispatcher: Dispatcher, calls: OwnCalls) {
     this.context = context;
+    this.idleIndexes = new IdleIndexes(context, calls);
     this.dispatcher = dispatcher;
     this.idleMemory = new IdleMemory(context.store.heap.pool);
     dispatcher.memory.reclaimer.compactor.isOwn = (shard) =>
@@ -233,7 +237,10 @@ export class Housekeeping {
   tendIndexes(): boolean {
     const { services, shards, store } = this.context;
     if (services.indexes.catalog.serial === 0) return false;
-    if (this.isFirst) tendDefinitions(this.context);
+    if (this.isFirst) {
+      tendDefinitions(this.context);
+      this.idleIndexes.tick();
+    }
     const began = store.clock.monotonicMs();
     const owned = Math.ceil((shards - this.shareFirst) / this.shareStep);
     for (let idle = 0; idle < owned; ) {
