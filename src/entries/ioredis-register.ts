@@ -1,6 +1,6 @@
 /**
  * `zerohop/ioredis/register`, a setup file. The project's "ioredis" becomes the drop-in, and the
- * sockets of every other copy are redirected to the same servers.
+ * sockets of every other copy and client are redirected to the same servers.
  */
 import { kit } from "./kit.ts";
 

@@ -28,7 +28,7 @@ type Kit = {
   startCluster(options: ClusterOptions): Promise<TestCluster>;
   startGlobalServer(options: ServerOptions): Promise<TestServer>;
   globalServer(): TestServer;
-  beginPreset(hasHttp: boolean): Promise<void>;
+  beginPreset(hasHttp: boolean, hasEnded?: HasEnded): Promise<void>;
   register(hasEnded: HasEnded): void;
   serverAt(address?: RedisAddress | readonly RedisAddress[]): TestServer;
   route(addresses: readonly RedisAddress[], route: Route): void;
@@ -52,8 +52,11 @@ export function kitFor(sandbox: Sandbox): Kit {
     startGlobalServer: async (options) =>
       engine.started("server", await engine.get().startGlobalServer(options, PROGRAM, sandbox)),
     globalServer,
-    beginPreset: (hasHttp) => presets.begin(sandbox, hasHttp),
-    register: (hasEnded) => redirect.register(sandbox, "all", hasEnded),
+    beginPreset(hasHttp, hasEnded = () => undefined) {
+      redirect.register(sandbox, "preset", hasEnded);
+      return presets.begin(sandbox, hasHttp);
+    },
+    register: (hasEnded) => redirect.register(sandbox, "register", hasEnded),
     serverAt: (address) => redirect.activeFile(sandbox, "serverAt", false).servers.forTest(address),
     route(addresses, route) {
       const method = route === "memory" ? "intercept" : "passThrough";

@@ -1,21 +1,27 @@
-/** The preload of `zerohop run --redirect`. npm, compilers and test workers all load it. */
+/**
+ * The preload of `zerohop run --redirect`, and of a test's children. npm, compilers and test workers
+ * all load it.
+ */
 import { installDivertHooks } from "../env/divert-hooks.ts";
+import { watchEmitters } from "../env/emitter-hook.ts";
 import { watchEnvReads } from "../env/files/env-reads.ts";
 import { forgetClosedKitListeners } from "../env/kit-listeners.ts";
-import { adaptChildren } from "../env/process/child-environments.ts";
+import { adaptChildren, threadVariables } from "../env/process/child-environments.ts";
+import { isClusterClient } from "../testing/redirect/cluster-seeds.ts";
 import { restoreDropped } from "../testing/redirect/node-wrapper.ts";
 import { TreeMember } from "../testing/redirect/tree-member.ts";
 import { settingsIn, treeCommand, treeVariables } from "../testing/redirect/tree-protocol.ts";
 
 restoreDropped(process.env);
 
-const settings = settingsIn(process.env);
+const settings = settingsIn(process.env) ?? settingsIn(threadVariables());
 
 if (settings !== null)
   adaptChildren(
     // The child may be the first process of a nested tree.
     (env) => treeVariables(import.meta.dirname, settingsIn(env) ?? settings, env),
     (words, cwd) => treeCommand(import.meta.dirname, words, cwd),
+    true,
   );
 if (settings?.standIn) watchEnvReads();
 // From here on, stores note where they listen.
@@ -24,4 +30,7 @@ forgetClosedKitListeners();
 const member = new TreeMember(settings, process.env, process.argv);
 member.adaptUrl();
 member.watchBunClient();
+watchEmitters((emitter) => {
+  if (isClusterClient(emitter)) member.seeds.add(emitter);
+});
 installDivertHooks(member);

@@ -41,15 +41,25 @@ type AnyFunction = (this: never, ...values: unknown[]) => unknown;
 const CALLERS_MAX = 16;
 const REDIS_PORT = 6379;
 const FOR_NETWORK: unique symbol = Symbol.for("zerohop.dialsNetwork");
+const HOOKED: unique symbol = Symbol.for("zerohop.hasDialHooks");
 
-/** Set while a connection is opened that no other hook of this thread may take. */
-const shared = workerShared as { [FOR_NETWORK]?: boolean };
+const shared = workerShared as {
+  /** Set while a connection is opened that no other hook of this thread may take. */
+  [FOR_NETWORK]?: boolean;
+  [HOOKED]?: true;
+};
+
+/** True once any bundle of this thread has called `installDialHooks`. */
+export function hasDialHooks(): boolean {
+  return shared[HOOKED] === true;
+}
 
 export function isForNetwork(): boolean {
   return shared[FOR_NETWORK] === true;
 }
 
 export function installDialHooks(hooks: DialHooks): void {
+  shared[HOOKED] = true;
   hookConnects(hooks);
   hookLookups(hooks.skipsLookup);
 }

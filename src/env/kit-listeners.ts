@@ -47,6 +47,11 @@ export function kitListenerAt(address: string): State | undefined {
   return listeners().get(address);
 }
 
+/** The addresses in that state, as `kitListenerAt` takes them. */
+export function kitListeners(state: State): string[] {
+  return [...listeners().keys()].filter((address) => kitListenerAt(address) === state);
+}
+
 export function forgetClosedKitListeners(): void {
   for (const [address, state] of listeners()) if (state === "closed") listeners().delete(address);
 }

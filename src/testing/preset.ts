@@ -1,15 +1,15 @@
 /**
- * What a test runner's preset does for each file: it binds the ports and sets the variables. The
- * engine is loaded, and the server started, at the first connection or `globalServer()`.
+ * What a test runner's preset adds to `zerohop/register` for each file: it binds the ports and sets
+ * the variables. The engine is loaded, and the server started, at the first connection or
+ * `globalServer()`.
  */
 import { randomHex } from "../env/entropy.ts";
 import { noteKitListener } from "../env/kit-listeners.ts";
-import { restoreNodeGlobals, type Sandbox } from "../env/sandbox.ts";
+import type { Sandbox } from "../env/sandbox.ts";
 import { reservePort } from "../env/sockets/listeners/reserved-port.ts";
 import { setGlobalServer, setVariables } from "./current-server.ts";
 import type { Reservation } from "./global-server.ts";
 import type { LazyEngine } from "./lazy-engine.ts";
-import { checkProject } from "./project-manifest.ts";
 import { HOST } from "./runner.ts";
 import type { TestServer } from "./types.ts";
 
@@ -29,7 +29,6 @@ export class Presets {
 
   async begin(sandbox: Sandbox, hasHttp: boolean): Promise<void> {
     const { engine, last } = this;
-    checkProject(sandbox, engine);
     // Where the runner keeps modules, their clients have the ports of the last file.
     const isKept = last?.sandbox === sandbox && (last.reservation.http !== null) === hasHttp;
     if (isKept && last.server !== null) {
@@ -45,7 +44,6 @@ export class Presets {
     this.last = offer;
     await engine.loaded?.endIdleServers(sandbox);
     const { http, redis, token } = offer.reservation;
-    restoreNodeGlobals(sandbox);
     setGlobalServer(() => this.start(offer));
     setVariables(
       sandbox,

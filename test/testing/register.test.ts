@@ -243,7 +243,7 @@ test("a loop of awaited commands starves no timer", () =>
       while (!isDue) await redis.incr("n");
     }`));
 
-test("zerohop/ioredis/register covers every copy of ioredis, and no other client", () =>
+test("zerohop/ioredis/register covers every copy of ioredis, and all other clients", () =>
   runs(
     `const Second = require("second");
     await new Redis(port, { data: { k: "v" } }).ping();
@@ -251,12 +251,52 @@ test("zerohop/ioredis/register covers every copy of ioredis, and no other client
     await new Redis.Cluster([{ host: "db.invalid", port }]).set("k", "cluster");
     assert.equal(await new Second.Cluster([{ host: "db.invalid", port }]).get("k"), "cluster");
     assert.equal(serverAt(port).store.get("k"), "v");
-    await next(new (require("fork"))(port, "127.0.0.1", { retryStrategy: null }).on("error", () => {}), "end");
-    const socket = { host: "127.0.0.1", port, reconnectStrategy: false };
-    await require("redis").createClient({ socket }).on("error", () => {}).connect().catch(() => {})`,
-    2,
+    assert.equal(await new (require("fork"))(port, "127.0.0.1").get("k"), "v");
+    const client = await require("redis").createClient({ socket: { port } }).connect();
+    assert.equal(await client.get("k"), "v")`,
+    0,
     "zerohop/ioredis/register",
   ));
+
+test("a preset keeps a client with a fixed address in memory, and serves REDIS_URL", () =>
+  runs(
+    `await new Redis(port).set("k", "fixed");
+    const redis = new Redis(process.env.REDIS_URL);
+    await redis.set("k", "preset");
+    redis.disconnect();
+    assert.deepEqual([serverAt(port), kit.globalServer()].map(({ store }) => store.get("k")), ["fixed", "preset"])`,
+    0,
+    "zerohop/setup",
+  ));
+
+test("a second line keeps the data and the routes of the first", () =>
+  runs(
+    `kit.passThrough(port);
+    serverAt(7000).store.set("k", "v");
+    await import("zerohop/setup");
+    require("zerohop/ioredis/register");
+    assert.equal(serverAt(7000).store.get("k"), "v");
+    assert.equal(await ask(net.connect(port)), "+REAL\\r\\n");
+    await next(new Redis(port, "127.0.0.1", { retryStrategy: null }).on("error", () => {}), "end")`,
+    2,
+  ));
+
+test("clusters share their data only if they have a seed in common", () =>
+  runs(`const patient = { slotsRefreshTimeout: 60000 }, host = "db.invalid";
+    const Fork = require("fork").Cluster;
+    const clients = [
+      (ports) => new Redis.Cluster(ports.map((port) => "redis://" + host + ":" + port), patient),
+      (ports) => new Fork(ports.map((port) => ({ host, port })), patient),
+      (ports) => require("redis")
+        .createCluster({ rootNodes: ports.map((port) => ({ socket: { host, port } })) }).connect(),
+    ];
+    for (const [index, first] of clients.entries()) {
+      const seeds = [0, 1, 2].map((node) => 7000 + 10 * index + node);
+      assert.equal(await (await first(seeds)).incr("n"), 1);
+      for (const [node, other] of clients.entries())
+        assert.equal(await (await other([seeds[node]])).incr("n"), node + 2);
+      assert.equal(serverAt(["db.invalid:" + seeds[1]]).store.get("n"), "4");
+    }`));
 
 test("a plain import of the drop-in redirects nothing else", () =>
   runs(

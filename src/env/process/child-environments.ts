@@ -1,6 +1,5 @@
-/** Lets a preload adapt every process and thread that this thread starts. */
-import childProcess from "node:child_process";
-import threads from "node:worker_threads";
+/** Adapts every process and thread that this thread starts. */
+import type { WorkerOptions } from "node:worker_threads";
 import { replace } from "../dial-hooks.ts";
 
 /** The variables to set in an environment. */
@@ -12,6 +11,8 @@ export type Rewrite = (words: readonly string[], cwd: string) => string[];
 type Options = { readonly env?: NodeJS.ProcessEnv; readonly cwd?: unknown };
 type Spawning = Options & { file: string; args: string[]; envPairs?: string[] };
 
+const THREAD_VARIABLES = "zerohop.threadVariables";
+
 function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
@@ -20,7 +21,21 @@ function folderOf(options: Options | undefined): string {
   return typeof options?.cwd === "string" ? options.cwd : ".";
 }
 
-export function adaptChildren(additions: Additions, rewrite: Rewrite): void {
+/** What a child inherits. A test runner's sandbox has only a copy. */
+export function ownEnvironment(): NodeJS.ProcessEnv {
+  return process.env;
+}
+
+/** The additions for this thread. One with `SHARE_ENV` does not find them in its environment. */
+export function threadVariables(): NodeJS.ProcessEnv {
+  const { getEnvironmentData } = process.getBuiltinModule("node:worker_threads");
+  return (getEnvironmentData(THREAD_VARIABLES) ?? {}) as NodeJS.ProcessEnv;
+}
+
+/** `isPreload`: the caller is the preload that `additions` names, so plain threads inherit it. */
+export function adaptChildren(additions: Additions, rewrite: Rewrite, isPreload: boolean): void {
+  const childProcess = process.getBuiltinModule("node:child_process");
+  const threads = process.getBuiltinModule("node:worker_threads");
   const extended = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => {
     const copy: NodeJS.ProcessEnv = {};
     // Node passes inherited properties on too.
@@ -55,10 +70,30 @@ export function adaptChildren(additions: Additions, rewrite: Rewrite): void {
       if (isObject(options?.env)) return start({ ...options, env: extended(options.env) });
       // With `execArgv`, Node reads NODE_OPTIONS again, and the program may have changed it.
       const variables = additions(process.env);
-      if (variables["NODE_OPTIONS"] === process.env["NODE_OPTIONS"]) return start(options);
-      return withVariables(variables, () => start(options));
+      threads.setEnvironmentData(THREAD_VARIABLES, variables);
+      const isInherited = isPreload && variables["NODE_OPTIONS"] === process.env["NODE_OPTIONS"];
+      if (isInherited || !("NODE_OPTIONS" in variables)) return start(options);
+      return withVariables(variables, () =>
+        isPreload || options?.execArgv ? start(options) : startWithOwnFlags(start, options),
+      );
     },
   });
+}
+
+/** Spells out the flags that a thread would inherit. Node refuses those of the whole process. */
+function startWithOwnFlags(
+  start: (options: WorkerOptions) => object,
+  options: WorkerOptions | undefined,
+): object {
+  const { execArgv } = process;
+  try {
+    return start({ ...options, execArgv });
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code !== "ERR_WORKER_INVALID_EXEC_ARGV") throw error;
+    const refused = message.split(/[:,] /);
+    return start({ ...options, execArgv: execArgv.filter((flag) => !refused.includes(flag)) });
+  }
 }
 
 function withVariables<T>(variables: ReturnType<Additions>, run: () => T): T {

@@ -137,7 +137,7 @@ function prepare(server: () => MemoryServer, options: Options): void {
 function isPassed(file: FileRedirect, places: readonly Place[]): boolean {
   const { routes } = file;
   file.followRunner();
-  return routes.reach === "ioredis" && places.some((place) => routes.of(place) === "network");
+  return file.lines.has("ioredis") && places.some((place) => routes.of(place) === "network");
 }
 
 /** A handshake's commands begin none, and neither do those that leave the offline queue. */

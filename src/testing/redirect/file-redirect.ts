@@ -6,17 +6,24 @@ import { type Sandbox, vitestFileOf } from "../../env/sandbox.ts";
 import { DialedSocket } from "../../env/sockets/in-process/memory-socket-dial.ts";
 import { refusedError } from "../../env/sockets/refused-error.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
+import { ClusterSeeds } from "./cluster-seeds.ts";
 import { FileServers } from "./file-servers.ts";
 import { dialingClient } from "./known-clients.ts";
 import { Routes } from "./routes.ts";
 
+/** The entries that redirect a file's sockets. A plain import of `zerohop/ioredis` does not. */
+export type Line = "register" | "ioredis" | "preset";
+
 export class FileRedirect {
   readonly sandbox: Sandbox;
   readonly servers: FileServers;
-  readonly routes: Routes = new Routes("none");
+  readonly routes: Routes = new Routes();
+  readonly seeds: ClusterSeeds = new ClusterSeeds();
+  /** How often each has been loaded. */
+  readonly lines: Map<Line, number> = new Map();
   isFinished = false;
   /** Kept, since the runner may dismantle the sandbox of a finished file. */
-  private env: NodeJS.ProcessEnv;
+  env: NodeJS.ProcessEnv;
   private vitestFile: string | undefined;
 
   constructor(engine: LazyEngine, sandbox: Sandbox) {
@@ -26,15 +33,23 @@ export class FileRedirect {
     this.servers = new FileServers(engine, sandbox, { beforeInput: () => this.followRunner() });
   }
 
+  /** A runner that keeps its modules runs the lines again. The first of them begins the next file. */
+  addLine(line: Line): void {
+    const loads = this.lines.get(line) ?? 0;
+    const isFirst = loads === Math.max(1, ...this.lines.values());
+    if (isFirst && this.sandbox === globalThis) this.reset();
+    this.lines.set(line, loads + 1);
+  }
+
   /**
    * Begins another file that shares this one's modules, and so its clients. Like ioredis-mock, the
    * drop-in's line keeps the data.
    */
-  reset(): void {
+  private reset(): void {
     this.vitestFile = vitestFileOf(this.sandbox);
     forgetClosedKitListeners();
     this.routes.clear();
-    if (this.routes.reach === "all") this.servers.reset();
+    if (this.lines.has("register") || this.lines.has("preset")) this.servers.reset();
   }
 
   /** For a new file Vitest runs the user's setup file again, but not the line that it imports. */
@@ -65,7 +80,8 @@ export class FileRedirect {
       return socket;
     }
     socket.connected();
-    server.accept(socket.link, this.servers.directoryAt(place, client === "zerohop"));
+    const asker = { takesEither: client === "zerohop", seeds: this.seeds.beside(place) };
+    server.accept(socket.link, this.servers.directoryAt(place, asker));
     return socket;
   }
 }

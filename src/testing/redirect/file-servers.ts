@@ -28,6 +28,14 @@ const IDLE_KEPT = 8;
 /** An address that we tell clients, with a made-up host. */
 type Alias = { readonly endpoint: Endpoint; readonly address: string; readonly isReplica: boolean };
 
+/** What is known of a client that may ask for a cluster's slots. */
+export type Asker = {
+  /** It asks only to learn what it has reached, and so makes no cluster. */
+  readonly takesEither: boolean;
+  /** Of the cluster clients that name the dialed address. Empty if none is known to. */
+  readonly seeds: readonly Place[];
+};
+
 /** What holds for all of the servers. */
 type Common = {
   /** Called before a server reads from a client. */
@@ -100,21 +108,21 @@ export class FileServers {
     return node;
   }
 
-  /**
-   * What a connection to this place tells a cluster or Sentinel client. A client that `takesEither`
-   * asks for slots only to learn what it has reached, and so makes no cluster.
-   */
-  directoryAt(place: Place, takesEither: boolean, target?: string): Directory {
+  /** What a connection to this place tells a cluster or Sentinel client. */
+  directoryAt(place: Place, { seeds, takesEither }: Asker, target?: string): Directory {
     const isSeed = !this.isAnnounced(place) && this.clusters.has(addressOf(place));
     const leadsToCluster = isSeed || !(takesEither || this.isAnnounced(place));
     const primary = (name: string): string => addressOf({ name, sentinels: true });
+    // A client dials one of its seeds at random. If the others are unknown, a new cluster could
+    // split its data.
+    const fallback = (): Endpoint | undefined =>
+      seeds.length > 0 ? undefined : [...this.clusters.values()][0];
     return {
       isSeed,
       isReplica: this.aliases.get(addressOf(place))?.isReplica ?? false,
-      // A client shows only one of its seeds, chosen at random. So all must lead to one cluster.
       clusterNode: () =>
         leadsToCluster || parseTarget(target ?? this.ownTarget())?.isServerless
-          ? this.clusterOf([place], [...this.clusters.values()][0], target)
+          ? this.clusterOf([place, ...seeds], fallback(), target)
           : null,
       primary: (name) => this.alias(primary(name)),
       replica: (name) => this.alias(primary(name), true),

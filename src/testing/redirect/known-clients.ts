@@ -4,13 +4,11 @@
  */
 import { type Caller, packageNameOf } from "../../env/dial-hooks.ts";
 
-/** "ioredis" is that package alone; its forks, such as iovalkey, are "other". */
-export type ClientKind = "ioredis" | "zerohop" | "other" | "http";
+export type ClientKind = "zerohop" | "other" | "http";
 
-const IOREDIS_DIALER = /^(.*)\/built\/connectors\/StandaloneConnector\.js$/;
+const IOREDIS_DIALER = /\/built\/connectors\/StandaloneConnector\.js$/;
 /** Counts only as the direct caller: it also emits events, whose listeners may dial anything. */
-const IOREDIS_SENTINEL_DIALER = /^(.*)\/built\/connectors\/SentinelConnector\/index\.js$/;
-const IOREDIS_CLUSTER = /^(.*)\/built\/cluster\/index\.js$/;
+const IOREDIS_SENTINEL_DIALER = /\/built\/connectors\/SentinelConnector\/index\.js$/;
 
 const OTHER_DIALERS: readonly (readonly [file: RegExp, name: RegExp])[] = [
   // node-redis from version 4 on, and before that.
@@ -37,15 +35,11 @@ function nameOf(folder: string): string {
   return names.get(folder)!;
 }
 
-function kindOf(folder: string): ClientKind {
-  return nameOf(folder) === "ioredis" ? "ioredis" : "other";
-}
-
 /** The client that is opening a connection, or null. */
 export function dialingClient(callers: readonly Caller[]): ClientKind | null {
   for (const [depth, { file, name }] of callers.entries()) {
-    const match = IOREDIS_DIALER.exec(file) ?? (depth === 0 && IOREDIS_SENTINEL_DIALER.exec(file));
-    if (match) return kindOf(match[1]!);
+    if (IOREDIS_DIALER.test(file) || (depth === 0 && IOREDIS_SENTINEL_DIALER.test(file)))
+      return "other";
     const own = /^dial\d*$/.test(name) && OWN_CLIENT.exec(file);
     if (own && nameOf(own[1]!) === "zerohop") return "zerohop";
     const matches = ([files, names]: readonly [RegExp, RegExp]): boolean =>
@@ -70,12 +64,9 @@ export function isServerDialing(callers: readonly Caller[]): boolean {
   return own !== null && nameOf(own[1]!) === "zerohop";
 }
 
-/** The client that is looking up its server, or null. Methods keep their names in a bundle. */
-export function resolvingClient(callers: readonly Caller[]): ClientKind | null {
-  const cluster = callers.find(({ name }) => name === "resolveStartupNodeHostnames");
-  const folder = IOREDIS_CLUSTER.exec(cluster?.file ?? "")?.[1];
-  if (cluster !== undefined) return folder === undefined ? "other" : kindOf(folder);
+/** True if a client is looking up its server. Methods keep their names in a bundle. */
+export function isClientResolving(callers: readonly Caller[]): boolean {
+  if (callers.some(({ name }) => name === "resolveStartupNodeHostnames")) return true;
   // node-redis wants to know whether its server is on a private network.
-  const isNodeRedis = callers.slice(0, 2).some(({ name }) => name === "getHandshakeCommand");
-  return isNodeRedis ? "other" : null;
+  return callers.slice(0, 2).some(({ name }) => name === "getHandshakeCommand");
 }

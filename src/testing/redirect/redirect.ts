@@ -4,13 +4,15 @@
  */
 import { StoreError } from "../../api/errors.ts";
 import { installDialHooks } from "../../env/dial-hooks.ts";
+import { watchEmitters } from "../../env/emitter-hook.ts";
 import { forgetClosedKitListeners } from "../../env/kit-listeners.ts";
 import { restoreNodeGlobals, type Sandbox } from "../../env/sandbox.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
 import { checkProject } from "../project-manifest.ts";
-import { FileRedirect } from "./file-redirect.ts";
+import { guardChildren } from "./child-guard.ts";
+import { isClusterClient } from "./cluster-seeds.ts";
+import { FileRedirect, type Line } from "./file-redirect.ts";
 import { provideFolderServers } from "./folder-servers.ts";
-import type { Reach } from "./routes.ts";
 
 /** Whether the runner has ended the file. Undefined if it does not tell. */
 export type HasEnded = () => boolean | undefined;
@@ -44,21 +46,22 @@ export class Redirect {
   /** The file of a sandbox that has loaded one of the entries. `method` is for the error. */
   activeFile(sandbox: Sandbox, method: string, needsLine: boolean): FileRedirect {
     const file = this.files.get(sandbox.Object.prototype);
-    if (file === undefined || (needsLine && file.routes.reach === "none"))
+    if (file === undefined || (needsLine && file.lines.size === 0))
       throw new StoreError(`OPTION ${method}() needs "zerohop/register" as an earlier setup file`);
     file.followRunner();
     return file;
   }
 
-  register(sandbox: Sandbox, reach: Exclude<Reach, "none">, hasEnded: HasEnded): void {
+  register(sandbox: Sandbox, line: Line, hasEnded: HasEnded): void {
     const file = this.fileOf(sandbox);
-    const { routes } = file;
-    // A runner that keeps its modules runs the setup file again for each test file.
-    if (routes.reach === reach && sandbox === globalThis) file.reset();
-    if (routes.reach !== "all") routes.reach = reach;
-    if (reach === "all") provideFolderServers(file, this.engine);
+    file.addLine(line);
+    provideFolderServers(file, this.engine);
     this.hasEnded = hasEnded;
     if (!this.isHooked) {
+      guardChildren(() => this.ownerOf(null));
+      watchEmitters((emitter) => {
+        if (isClusterClient(emitter)) this.ownerOf(null)?.seeds.add(emitter);
+      });
       installDialHooks({
         dial: (dial) => this.ownerOf(dial.realm)?.dial(dial) ?? "other",
         skipsLookup: (host, callers) =>
@@ -71,7 +74,7 @@ export class Redirect {
   /** The file whose redirect applies to code of this realm, or null. */
   private ownerOf(realm: object | null): FileRedirect | null {
     const file = this.fileOfCode(realm);
-    if (file !== null && file.routes.reach !== "none") return file;
+    if (file !== null && file.lines.size > 0) return file;
     // A preload of the runner's process covers all sandboxes that have no redirect of their own.
     return this.files.get(Object.prototype) ?? null;
   }

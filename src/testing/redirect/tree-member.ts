@@ -1,5 +1,5 @@
-/** What a process under `zerohop run --redirect` does with each connection that it opens. */
-import type { Caller, Dial } from "../../env/dial-hooks.ts";
+/** What a process under `zerohop run --redirect`, or a test's child, does with its connections. */
+import { type Caller, type Dial, hasDialHooks } from "../../env/dial-hooks.ts";
 import type { Diversion, DivertHooks } from "../../env/divert-hooks.ts";
 import { type EnvFile, envFiles, workingDirectory } from "../../env/files/env-files.ts";
 import { settleEnvFiles } from "../../env/files/env-reads.ts";
@@ -9,6 +9,7 @@ import { onBunClientUse } from "../../env/runtime.ts";
 import { refusedError } from "../../env/sockets/refused-error.ts";
 import type { WriteGuard } from "../../env/write-guard.ts";
 import { addressOf, databaseOf, endpointOf, type Place, placesInEnvironment } from "./addresses.ts";
+import { ClusterSeeds } from "./cluster-seeds.ts";
 import { judgeFirstBytes } from "./first-bytes.ts";
 import { dialingClient, isCliDialing, isServerDialing } from "./known-clients.ts";
 import { commonServer, type ProjectServer, projectServer } from "./project-server.ts";
@@ -29,10 +30,11 @@ function isFolderServer(place: Place): boolean {
 }
 
 export class TreeMember implements DivertHooks {
+  readonly seeds: ClusterSeeds = new ClusterSeeds();
   private readonly settings: TreeSettings | null;
   private readonly env: NodeJS.ProcessEnv;
   private readonly argv: readonly string[];
-  private readonly routes: Routes = new Routes("all");
+  private readonly routes: Routes = new Routes();
   private readonly warned: Set<string> = new Set();
   /** The address in the project's `.env`, which the replaced `REDIS_URL` hides. */
   private projectAddress: string | null = null;
@@ -66,10 +68,20 @@ export class TreeMember implements DivertHooks {
     return Boolean(port && place && addressOf(place) === addressOf({ port }));
   }
 
+  private get isChildOfTest(): boolean {
+    return this.settings?.path === null;
+  }
+
+  /** A child that loads `zerohop/register` is a test itself, with rules of its own. */
+  private get isReplaced(): boolean {
+    return this.isChildOfTest && hasDialHooks();
+  }
+
   readonly skipsLookup = (host: string, callers: readonly Caller[]): boolean =>
-    this.routes.skipsLookup(host, callers);
+    !this.isReplaced && this.routes.skipsLookup(host, callers);
 
   divert({ callers, options }: Pick<Dial, "callers" | "options">): Diversion | WriteGuard | null {
+    if (this.isReplaced) return null;
     const place = { host: options.host, path: options.path, port: options.port };
     const client = dialingClient(callers);
     const decision = this.routes.decide(place, client, this.env);
@@ -79,10 +91,12 @@ export class TreeMember implements DivertHooks {
       const isProjects = client !== "http" && addressOf(place) === this.projectAddress;
       if (!isProjects && !isCliDialing(callers, this.argv)) return this.guardOf(place);
     }
+    if (this.isChildOfTest && decision !== "closed")
+      return { path: null, header: "", refusal: () => this.childRefusal(place) };
     const header: Header = {
       place,
       own: this.isStandIn(place) ? this.serverOfUrl() : undefined,
-      takesEither: client === "zerohop",
+      asker: { takesEither: client === "zerohop", seeds: this.seeds.beside(place) },
       project: { folder: workingDirectory(), variable: this.env["ZEROHOP_TARGET"] },
     };
     const isClosed = decision === "closed";
@@ -92,6 +106,17 @@ export class TreeMember implements DivertHooks {
       header: `${JSON.stringify(header)}\n`,
       refusal: () => refusedError(place, reason),
     };
+  }
+
+  private childRefusal(place: Place): Error {
+    const error = refusedError(
+      place,
+      "a test's child process or worker reaches only the test kit's servers. Run the tests under " +
+        `zerohop run --redirect, or call passThrough(${JSON.stringify(addressOf(place))}) ` +
+        "before it starts",
+    );
+    this.warnOnce(error.message);
+    return error;
   }
 
   private serverOfUrl(): ProjectServer | undefined {
@@ -113,6 +138,7 @@ export class TreeMember implements DivertHooks {
 
   private guardOf(place: Place): WriteGuard {
     const error = (): Error => {
+      if (this.isChildOfTest) return this.childRefusal(place);
       const address = addressOf(place);
       const text =
         `zerohop run --redirect has stopped an unknown or bundled Redis client of ${address}. ` +
@@ -125,6 +151,7 @@ export class TreeMember implements DivertHooks {
   }
 
   loadsNative(file: string): void {
+    if (this.isChildOfTest) return;
     if (/(?:valkey-glide|glide-rs)[^\\/]*\.node$/.test(file)) this.warnOnce(GLIDE_WARNING);
   }
 

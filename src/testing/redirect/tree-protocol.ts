@@ -13,6 +13,7 @@ import { absolutePath, exists, foldersAbove } from "../../env/files/paths.ts";
 import { hasPinnedNode } from "../../env/files/project-folders.ts";
 import { isWindows } from "../../env/runtime.ts";
 import type { Place } from "./addresses.ts";
+import type { Asker } from "./file-servers.ts";
 import {
   PRELOAD_FILE,
   PROGRAM_FLAG,
@@ -23,8 +24,8 @@ import {
 import type { ProjectServer } from "./project-server.ts";
 
 export type TreeSettings = {
-  /** Of the socket. */
-  readonly path: string;
+  /** Of the socket. Null for the children of a test, which get no servers: see `child-guard.ts`. */
+  readonly path: string | null;
   readonly intercept: readonly Place[];
   readonly passThrough: readonly Place[];
   /** The servers in the environment of `run`. A child that lacks the variables may dial them too. */
@@ -45,8 +46,7 @@ export type Header = {
   readonly place: Place;
   /** If that is the stand-in: the server of the process's `.env` files. */
   readonly own: ProjectServer | undefined;
-  /** See `FileServers.directoryAt`. */
-  readonly takesEither: boolean;
+  readonly asker: Asker;
   readonly project: Project;
 };
 

@@ -56,7 +56,7 @@ export async function serveTree(engine: LazyEngine, options: TreeOptions): Promi
   const { port: _, ...directives } = options.directives;
   const passThrough = options.passThrough.map(placeOf);
   const intercepted = options.intercept.map(placeOf);
-  const routes = new Routes("all");
+  const routes = new Routes();
   routes.set(intercepted, "memory");
   routes.set(passThrough, "network");
   const isKept = (place: Place): boolean => routes.of(place) !== "network";
@@ -66,12 +66,12 @@ export async function serveTree(engine: LazyEngine, options: TreeOptions): Promi
   // Bad directives fail here, and not at a client's first connection.
   servers.at(url.main);
   const door = keepsEnv ? null : await openDoor(servers, url, options);
-  const accept: Accept = ({ own, place, project, takesEither }, link) => {
+  const accept: Accept = ({ asker, own, place, project }, link) => {
     const isUrl = door !== null && addressOf(place) === addressOf({ port: door.port });
     const { named, server } = isUrl ? url.ofMember(own, project.folder) : url.at(place);
     const target = targets.of(project);
     if (target === null) link.destroy();
-    else servers.at(server).accept(link, servers.directoryAt(named, takesEither, target), target);
+    else servers.at(server).accept(link, servers.directoryAt(named, asker, target), target);
   };
   const { path, remove } = makePrivatePath();
   const socket = await listenForGreetings({ path }, () => headerGreeting(accept));
@@ -105,7 +105,8 @@ async function openDoor(servers: FileServers, url: TreeUrl, options: TreeOptions
   const accept = (link: StartableLink): void => {
     const { named, server } = url.ofOtherProgram();
     // Other programs could not follow to an address that exists only in memory.
-    const directory = { ...servers.directoryAt(named, true), clusterNode: () => null };
+    const asker = { takesEither: true, seeds: [] };
+    const directory = { ...servers.directoryAt(named, asker), clusterNode: () => null };
     servers.at(server).accept(link, directory, targets.own);
   };
   const place = { host: HOST, port: Number(directives["port"]) || 0 };
@@ -133,13 +134,13 @@ function headerGreeting(accept: Accept): Greeting {
 
 function headerOf(line: string): Header | null {
   try {
-    const { own, place, project, takesEither } = JSON.parse(line) as Header;
+    const { asker, own, place, project } = JSON.parse(line) as Header;
     const plain = ({ host, path, port }: Place): Place => ({ host, path, port });
     return {
       place: plain(place),
       own: own && { place: plain(own.place), isLoaded: own.isLoaded },
       project: { folder: project.folder, variable: project.variable },
-      takesEither,
+      asker: { takesEither: asker.takesEither, seeds: asker.seeds.map(plain) },
     };
   } catch {
     return null;

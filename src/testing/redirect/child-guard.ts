@@ -1,0 +1,63 @@
+/**
+ * Keeps the child processes and threads of a test from a real Redis. They get the preload of
+ * `run --redirect` without its servers, so it refuses what it would redirect. They cannot share the
+ * test's servers, which stand still during `spawnSync`. Empty ones would split the data silently.
+ */
+import { ownFolder } from "../../env/engine-loader.ts";
+import { exists } from "../../env/files/paths.ts";
+import { kitListeners } from "../../env/kit-listeners.ts";
+import { adaptChildren, ownEnvironment } from "../../env/process/child-environments.ts";
+import { type Place, placesInEnvironment } from "./addresses.ts";
+import type { FileRedirect } from "./file-redirect.ts";
+import { PRELOAD_FILE } from "./node-wrapper.ts";
+import { settingsIn, type TreeSettings, treeCommand, treeVariables } from "./tree-protocol.ts";
+
+/** Jest and Vitest set these for their workers. */
+const WORKER_VARIABLES: readonly string[] = ["JEST_WORKER_ID", "VITEST_MODE"];
+/** A killed server may restart while the child runs. The size of an environment is limited. */
+const CLOSED_LISTENERS_MAX = 64;
+
+/** `activeFile` returns the test file that is running, if it has a redirect. */
+export function guardChildren(activeFile: () => FileRedirect | null): void {
+  const folder = ownFolder();
+  // Under `run`, children share its servers. A user's bundle of the kit has no preload.
+  if (isInTree(ownEnvironment()) || !exists(folder, PRELOAD_FILE)) return;
+  adaptChildren(
+    (env) => {
+      const file = activeFile();
+      if (file === null || isInTree(env) || isRunnersWorker(env)) return {};
+      return treeVariables(folder, settingsOf(file), env);
+    },
+    (words, cwd) => (activeFile() === null ? [...words] : treeCommand(folder, words, cwd)),
+    false,
+  );
+}
+
+function isInTree(env: NodeJS.ProcessEnv): boolean {
+  return Boolean(settingsIn(env)?.path);
+}
+
+/** The runner's main process has a redirect too if its `globalSetup` loads one. */
+function isRunnersWorker(env: NodeJS.ProcessEnv): boolean {
+  return WORKER_VARIABLES.some((name) => env[name] && !ownEnvironment()[name]);
+}
+
+function settingsOf(file: FileRedirect): TreeSettings {
+  const { routes } = file;
+  file.followRunner();
+  const kit = [...kitListeners("open"), ...kitListeners("closed").slice(-CLOSED_LISTENERS_MAX)];
+  return {
+    path: null,
+    intercept: routes.placesOf("memory"),
+    passThrough: [...kit.map(placeOfListener), ...routes.placesOf("network")],
+    named: placesInEnvironment(file.env),
+    pinsNode: false,
+    standIn: null,
+    keepsEnv: false,
+  };
+}
+
+function placeOfListener(address: string): Place {
+  const port = /^localhost:(\d+)$/.exec(address)?.[1];
+  return port === undefined ? { path: address } : { port };
+}
