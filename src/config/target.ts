@@ -44,9 +44,13 @@ export const VALKEY_FORK = "7.2.4";
  */
 export const UNRESTRICTED = "zerohop-test-kit";
 
-/** Reads the tag of an image too: `redis:7.2.4` is redis-7.2, and `redis:7` the last 7.x. */
+/** The image's registry and owner, and the tag's variant, say nothing about the release. */
+const IMAGE_FRAME = /^(?:[^/]+\/)*(\w+:[\d.]+)(?:-[a-z][\w.-]*)?(?:@sha256:\w+)?$/;
+
+/** Reads an image too: `redis:7.2.4` is redis-7.2, and `redis:7-alpine` the last 7.x. */
 function knownSpelling(word: string): string {
-  const [, product, major, minor] = /^(\w+)[-:](\d+)(?:\.(\d+)(?:\.\d+)?)?$/.exec(word) ?? [];
+  const name = word.replace(IMAGE_FRAME, "$1");
+  const [, product, major, minor] = /^(\w+)[-:](\d+)(?:\.(\d+)(?:\.\d+)?)?$/.exec(name) ?? [];
   const series = `${product}-${major}.`;
   const fits = (release: string): boolean =>
     minor === undefined ? release.startsWith(series) : release === series + minor;

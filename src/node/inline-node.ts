@@ -81,7 +81,7 @@ export class InlineNode {
   private readonly shutdown: ShutdownSequence;
   private isReady = false;
 
-  /** Throws, with nothing left open, if a port is taken or the member's file is damaged. */
+  /** Throws, with nothing left open, if it cannot start: a port is taken, or an ACL rule is bad. */
   constructor(options: NodeOptions) {
     const { config, log } = options;
     this.options = options;
@@ -92,23 +92,33 @@ export class InlineNode {
     );
     world.clock.refresh();
     const random = new Random(newHistoryId(world.random));
-    const node = this.bootstrap(random);
-    this.shared = node.shared;
-    const plan = planMember(
-      config,
-      { ...world, elected: (event) => options.elected?.(event) },
-      log,
-    );
-    if (typeof plan === "string") throw new Error(plan);
-    this.endpoint = this.bind(plan, (link) => coordinator.accept(link));
-    config.apply([{ name: "port", text: String(this.endpoint.port), shownOnly: true }]);
-    if (this.httpPort > 0)
-      config.apply([{ name: "http-port", text: String(this.httpPort), shownOnly: true }]);
-    config.clientsMax = config.maxclients;
-    const { coordinator, servers } = this.makeThreads(node, random);
-    this.servers = servers;
-    this.coordinator = coordinator;
-    this.shutdown = this.openShutdown();
+    try {
+      const node = this.bootstrap(random);
+      this.shared = node.shared;
+      const plan = planMember(
+        config,
+        { ...world, elected: (event) => options.elected?.(event) },
+        log,
+      );
+      if (typeof plan === "string") throw new Error(plan);
+      this.endpoint = this.bind(plan, (link) => coordinator.accept(link));
+      config.apply([{ name: "port", text: String(this.endpoint.port), shownOnly: true }]);
+      if (this.httpPort > 0)
+        config.apply([{ name: "http-port", text: String(this.httpPort), shownOnly: true }]);
+      config.clientsMax = config.maxclients;
+      const { coordinator, servers } = this.makeThreads(node, random);
+      this.servers = servers;
+      this.coordinator = coordinator;
+      this.shutdown = this.openShutdown();
+      this.begin(plan);
+    } catch (error) {
+      this.life.close();
+      throw error;
+    }
+  }
+
+  private begin(plan: MemberPlan | null): void {
+    const { coordinator, options, servers } = this;
     coordinator.rpcServer.on(LISTEN, ({ bind }, done) => {
       const reason = "A server without a process of its own stays where it listens.";
       // A stepped node has no port to move.
@@ -136,7 +146,6 @@ export class InlineNode {
       try {
         return network.listen({ host, port }, accepted).port;
       } catch (error) {
-        this.life.close();
         throw cannotListen(host, port, error);
       }
     };

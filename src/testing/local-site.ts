@@ -5,12 +5,8 @@
 
 import { StoreError } from "../api/errors.ts";
 import { toBinary } from "../base/bytes.ts";
-import { serverCommands } from "../commands/all.ts";
 import { APPLICATION } from "../commands/connection/client-names.ts";
-import type { CommandTable } from "../commands/core/table.ts";
 import type { Config } from "../config/config.ts";
-import type { DirectiveName } from "../config/directive-name.ts";
-import { load } from "../config/load.ts";
 import type { CallHost } from "../embed/call-host.ts";
 import { releaseHeap, storeClosed } from "../embed/closed-stores.ts";
 import { type SystemConfigHost, systemConfigHost } from "../env/config-host.ts";
@@ -34,6 +30,7 @@ import { beginExchange, exchange, type Request, type Value } from "./exchange.ts
 import { ClientTap } from "./faults/client-tap.ts";
 import { notingDials } from "./faults/node-links.ts";
 import { Traffic } from "./faults/traffic.ts";
+import { commandTable, type LocalConfig, localConfig } from "./local-config.ts";
 import { LiveTime } from "./machine/live-time.ts";
 import { MemoryNetwork } from "./machine/memory-network.ts";
 import { callHostOf, NodeStore } from "./node-store.ts";
@@ -47,19 +44,6 @@ const LATE_MS = 10;
 const PATIENCE_MS = 5000;
 /** About the resident memory of a server without data. */
 const TABLE_BYTES = 2 * 1024 * 1024;
-/** Directives that need a process, with the value that turns them off. */
-const NEED_A_PROCESS: Partial<Record<DirectiveName, string>> = {
-  "admin-port": "0",
-  "http-tls-port": "0",
-  "shard-owners": "no",
-  "tls-port": "0",
-  bind: HOST,
-  daemonize: "no",
-  threads: "1",
-  unixsocket: "",
-};
-
-let commands: CommandTable | null = null;
 
 export class LocalSite implements Site {
   readonly defaults: readonly string[] = [
@@ -200,7 +184,7 @@ export class LocalRunner implements Runner {
   }
 
   hasCommand(name: string): boolean {
-    return commands!.declared(name.toLowerCase().replace(" ", "|")) !== null;
+    return commandTable().declared(name.toLowerCase().replace(" ", "|")) !== null;
   }
 
   storeOf(db: number): NodeStore {
@@ -210,11 +194,11 @@ export class LocalRunner implements Runner {
     return this.stores.get(db)!;
   }
 
-  private configure(words: readonly string[]): Config {
-    const config = configOf(words, { ...this.site.configHost, cwd: this.dir });
+  private configure(words: readonly string[]): LocalConfig {
+    const { config, renames } = localConfig(words, { ...this.site.configHost, cwd: this.dir });
     if (config.flag("cluster-enabled")) this.site.time.lateMsMax = LATE_MS;
     this.site.edgeMs = Math.max(EDGE_MS, 3 * config.number("cluster-node-timeout"));
-    return config;
+    return { config, renames };
   }
 
   /** Like `start`, for a server without a `dir` on a network where binding takes no time. */
@@ -225,7 +209,8 @@ export class LocalRunner implements Runner {
   }
 
   async start(words: readonly string[]): Promise<void> {
-    const config = this.configure(words);
+    const local = this.configure(words);
+    const { config } = local;
     if (this.hasFiles) this.lock(config);
     const release = holdProcess();
     const reserved: { close(): void }[] = [];
@@ -233,7 +218,7 @@ export class LocalRunner implements Runner {
       if (this.outer.reserve !== undefined) {
         for (const port of portsOf(config)) reserved.push(await this.reserve(port));
       }
-      const problem = await new Promise<string | null>((ready) => this.boot(config, ready));
+      const problem = await new Promise<string | null>((ready) => this.boot(local, ready));
       if (problem !== null) throw new StoreError(`DATA ${problem}`);
     } catch (error) {
       this.ended();
@@ -263,10 +248,9 @@ export class LocalRunner implements Runner {
     }
   }
 
-  private boot(config: Config, ready: (problem: string | null) => void): void {
-    commands ??= serverCommands();
+  private boot({ config, renames }: LocalConfig, ready: (problem: string | null) => void): void {
     const node = new InlineNode({
-      commands,
+      commands: commandTable(renames),
       config,
       ready,
       host: HOST,
@@ -387,17 +371,4 @@ export class LocalRunner implements Runner {
     while (this.node !== null && !isSaved) await this.site.pass(10);
     await this.kill();
   }
-}
-
-export function configOf(words: readonly string[], host: SystemConfigHost): Config {
-  const argv = words.map((word) => toBinary(word));
-  const loaded = load({ ...host, argv, env: {} }, () => "needs a process of its own");
-  if (loaded.kind !== "start") {
-    throw new StoreError(`OPTION ${loaded.message.replace(/^zerohop: (command line: )?/, "")}`);
-  }
-  for (const [name, off] of Object.entries(NEED_A_PROCESS)) {
-    if (loaded.config.text(name as DirectiveName) !== off)
-      throw new StoreError(`OPTION ${name}: needs a process of its own`);
-  }
-  return loaded.config;
 }

@@ -3,6 +3,7 @@
 import { StoreError } from "../api/errors.ts";
 import { toBinary } from "../base/bytes.ts";
 import { UNRESTRICTED } from "../config/target.ts";
+import { randomHex } from "../env/entropy.ts";
 import { noteKitListener } from "../env/kit-listeners.ts";
 import { systemNetwork } from "../env/network.ts";
 import {
@@ -39,6 +40,8 @@ class ProcessRunner implements Runner {
   private readonly folder: ServerFolder;
   private server: ServerProcess | null = null;
   private login: Request[] = [];
+  /** What the kit must send for a command that `rename-command` names, in upper case. */
+  private readonly calledNames: Map<string, string> = new Map();
 
   constructor(program: string, folder: ServerFolder, nodesFile: string) {
     this.nodesFile = nodesFile;
@@ -55,7 +58,7 @@ class ProcessRunner implements Runner {
     if (option("--target") !== "") this.login.push(["HELLO", 2, "SETNAME", UNRESTRICTED]);
     this.server = await startServerProcess(
       this.program,
-      ["--dir", this.folder.path, ...words],
+      ["--dir", this.folder.path, ...this.withSecretNames(words)],
       () => {
         this.phase = "down";
         this.noteListeners("closed");
@@ -65,6 +68,16 @@ class ProcessRunner implements Runner {
     this.httpPort = Number(/http=\S+:(\d+)/.exec(this.server.listeners)?.[1] ?? 0);
     this.phase = "running";
     this.noteListeners("open");
+  }
+
+  /** The kit needs commands such as CONFIG, so a disabled one gets a name that no client knows. */
+  private withSecretNames(words: readonly string[]): string[] {
+    return words.map((word, at) => {
+      if (words[at - 2] !== "--rename-command") return word;
+      const called = word || randomHex(8);
+      this.calledNames.set(words[at - 1]!.toUpperCase(), called);
+      return called;
+    });
   }
 
   private noteListeners(state: "open" | "closed"): void {
@@ -77,7 +90,10 @@ class ProcessRunner implements Runner {
 
   async send(requests: readonly Request[]): Promise<Value[]> {
     const { login, port } = this;
-    const values = await exchange(systemNetwork(0), { host: HOST, port }, [...login, ...requests]);
+    const renamed = [...login, ...requests].map(
+      ([name, ...rest]): Request => [this.calledNames.get(String(name)) ?? name!, ...rest],
+    );
+    const values = await exchange(systemNetwork(0), { host: HOST, port }, renamed);
     return values.slice(login.length);
   }
 

@@ -1,8 +1,9 @@
 /** `zerohop.directives` of a project's package.json, which all of its test servers get. */
 import { StoreError } from "../api/errors.ts";
-import { directiveOf, textOf } from "../embed/options.ts";
 import { systemConfigHost } from "../env/config-host.ts";
-import { configOf } from "./local-site.ts";
+import { absolutePath } from "../env/files/paths.ts";
+import { directiveName, directiveWords } from "./directive-words.ts";
+import { localConfig } from "./local-config.ts";
 import { manifestDirectives } from "./project-manifest.ts";
 import { DEFAULTS } from "./runner.ts";
 
@@ -13,8 +14,19 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ["target", 'write it beside "directives"'],
 ]);
 
-/** As words of a command line. Throws an error that names the file. */
-export function projectDirectives(): string[] {
+/** These name files that a server reads. */
+const INPUT_FILES = /^(?:include|aclfile|tls-.*-(?:file|dir))$/;
+
+/** A server's folder, and the working directory of a test, may be anywhere. */
+function besideManifest(manifest: string, name: string, text: string): string {
+  if (!INPUT_FILES.test(name) || text === "") return text;
+  const folder = absolutePath(manifest, "..");
+  // `include` takes a pattern, in which the folder's own name must match only itself.
+  return absolutePath(name === "include" ? folder.replace(/[*?[]/g, "[$&]") : folder, text);
+}
+
+/** As words of a command line, without those in `except`. Throws an error that names the file. */
+export function projectDirectives(except: readonly string[] = []): string[] {
   const found = manifestDirectives();
   if (found === null) return [];
   const { directives, path } = found;
@@ -24,12 +36,18 @@ export function projectDirectives(): string[] {
   if (typeof directives !== "object" || directives === null || Array.isArray(directives))
     return refuse('write an object, such as { "maxmemory": "64mb" }');
   const words = Object.entries(directives).flatMap(([option, value]) => {
-    const name = directiveOf(option);
+    const name = directiveName(option);
     if (REFUSED.has(name)) refuse(`${option}: ${REFUSED.get(name)}`);
-    return [`--${name}`, textOf(value) ?? refuse(`${option}: must be text, a number or a boolean`)];
+    if (except.includes(name)) return [];
+    return directiveWords(
+      name,
+      value,
+      (problem) => refuse(`${option}: ${problem}`),
+      (text) => besideManifest(path, name, text),
+    );
   });
   try {
-    configOf([...DEFAULTS, ...words], systemConfigHost());
+    localConfig([...DEFAULTS, ...words], systemConfigHost());
   } catch (error) {
     refuse((error as Error).message.replace(/^OPTION /, ""));
   }

@@ -3,7 +3,7 @@
 import { StoreError } from "../api/errors.ts";
 import { toBinary } from "../base/bytes.ts";
 import { ioredisOptions } from "../embed/ioredis.ts";
-import { directiveOf, textOf } from "../embed/options.ts";
+import { refused } from "../embed/options.ts";
 import type { IoredisOptions } from "../embed/types.ts";
 import { randomHex } from "../env/entropy.ts";
 import type { Endpoint, Network } from "../env/network.ts";
@@ -19,6 +19,7 @@ import {
   writeSettings,
 } from "./checkpoints.ts";
 import { type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
+import { directiveName, directiveWords } from "./directive-words.ts";
 import { idle } from "./faults/idle.ts";
 import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
 import type { Subject } from "./faults/trial.ts";
@@ -82,15 +83,19 @@ export function siteOf(
   const isTest = purpose === "test";
   directives["target"] ??= isTest ? projectTarget(sandbox) : "";
   const site = isApart === true ? processSite(program) : new LocalSite(sandbox);
-  const words = [...DEFAULTS, ...site.defaults, ...(isTest ? projectDirectives() : [])];
+  const given = Object.entries(directives).filter(([, value]) => value !== undefined);
+  // A command cannot be renamed twice, so this option replaces the project's lines.
+  const replaced = given
+    .map(([option]) => directiveName(option))
+    .filter((name) => name === "rename-command");
+  const words = [...DEFAULTS, ...site.defaults, ...(isTest ? projectDirectives(replaced) : [])];
   // Without a folder nothing is kept. Save points that come later still apply.
   if (dir === undefined) words.unshift("--save", "");
-  for (const [option, value] of Object.entries(directives)) {
-    if (value === undefined) continue;
-    const text = textOf(value);
-    if (text === null)
-      throw new StoreError(`OPTION ${option}: must be text, a number or a boolean`);
-    words.push(`--${directiveOf(option)}`, text);
+  for (const [option, value] of given) {
+    const refuse = (problem: string): never => {
+      throw refused(option, problem);
+    };
+    words.push(...directiveWords(directiveName(option), value, refuse));
   }
   return { site, words };
 }

@@ -82,7 +82,8 @@ export interface ServerOptions extends StoreOptions {
   target?: string | undefined;
   /** Runs each server in its own process, instead of in the test's thread. */
   process?: boolean | undefined;
-  [directive: string]: OptionValue | Data | undefined;
+  /** A list repeats its directive, as in `renameCommand: ['KEYS ""', 'FLUSHALL ""']`. */
+  [directive: string]: OptionValue | readonly OptionValue[] | Data | undefined;
 }
 
 export interface ClusterOptions extends ServerOptions {

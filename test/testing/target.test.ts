@@ -90,6 +90,8 @@ test("each target refuses its own commands, options and forms", async (t) => {
     ["elasticache modules", "TS.ADD t 1 1", /^1$/],
     ["redis-7.1 elasticache", "BF.ADD b x", /^ERR unknown command/],
     ["redis:7.2.4", "INFO server", /redis_version:7\.2\.0/],
+    ["redis:7.2-alpine3.21", "INFO server", /redis_version:7\.2\.0/],
+    ["docker.io/valkey/valkey:8.1", "INFO server", /valkey_version:8\.1\./],
     ["redis-7", "INFO server", /redis_version:7\.4\.0/],
     ["memorystore", "client id", /^ERR unknown command 'client'/],
     ["memorystore", "CONFIG GET port", /^NOPERM/],

@@ -1,5 +1,7 @@
 /** Resolves a request's command, and checks its arity and whether it is protected. */
+
 import type { Args } from "../../base/args.ts";
+import { APPLICATION } from "../../commands/connection/client-names.ts";
 import { type Command, LOCKS_CONTAINER } from "../../commands/core/command.ts";
 import { FLAG_PROTECTED } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
@@ -8,6 +10,9 @@ import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { CallCounts } from "./call-counts.ts";
 import type { TargetCheck } from "./target-check.ts";
+
+/** Longer than the name of any command. */
+const NAME_BYTES_MAX = 64;
 
 export type NamingHost = {
   /** Last command that was run or refused; -1 for an unknown one. */
@@ -28,7 +33,8 @@ export class Naming {
   /** Returns the command, or writes an error and returns null. */
   check(session: Session, named: Command | null, args: Args, reply: Reply): Command | null {
     const { commands } = this.context;
-    let command = named;
+    // `rename-command` is for clients: the server's own process still has the declared names.
+    let command = named ?? (session.user === APPLICATION ? this.declared(args) : null);
     if (command !== null && command.subcommands.size > 0 && args.count > 1) {
       const sub = commands.lookupSub(command, args.source(1), args.start[1]!, args.end[1]!);
       if (sub === null) {
@@ -64,6 +70,11 @@ export class Naming {
       );
     }
     return command;
+  }
+
+  private declared(args: Args): Command | null {
+    const command = this.context.commands.declared(args.head(0, NAME_BYTES_MAX).toLowerCase());
+    return command?.container === null ? command : null;
   }
 
   /** The error if the `target` server lacks the command, or null. It overrides any other error. */
