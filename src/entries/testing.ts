@@ -1,6 +1,7 @@
 /** `zerohop/testing`: servers and clusters for tests. */
 /// <reference types="node" preserve="true" />
 import type {
+  Actors,
   Address,
   ClusterOptions,
   CommandSelector,
@@ -10,10 +11,13 @@ import type {
   FaultRun,
   HttpAddress,
   IdleOptions,
+  JobQueue,
   MoveStage,
   Recording,
   RecordOptions,
   RedisAddress,
+  ResultsOf,
+  RunQueuesOptions,
   SentCommand,
   ServerOptions,
   Snapshot,
@@ -23,7 +27,9 @@ import type {
   TestStore,
   TrafficControl,
   TriedFaults,
+  TriedRaces,
   TryFaultsOptions,
+  TryRacesOptions,
 } from "../testing/types.ts";
 import { kit } from "./kit.ts";
 
@@ -87,6 +93,7 @@ export function passThrough(...addresses: RedisAddress[]): void {
 }
 
 export type {
+  Actors,
   Address,
   ClusterOptions,
   CommandSelector,
@@ -96,10 +103,13 @@ export type {
   FaultRun,
   HttpAddress,
   IdleOptions,
+  JobQueue,
   MoveStage,
   Recording,
   RecordOptions,
   RedisAddress,
+  ResultsOf,
+  RunQueuesOptions,
   SentCommand,
   ServerOptions,
   Snapshot,
@@ -109,5 +119,7 @@ export type {
   TestStore,
   TrafficControl,
   TriedFaults,
+  TriedRaces,
   TryFaultsOptions,
+  TryRacesOptions,
 };

@@ -12,24 +12,32 @@ import type { Subject } from "./faults/trial.ts";
 import { tryFaults } from "./faults/try-faults.ts";
 import { found, founderOf } from "./founding.ts";
 import { ownLine, savedNodes } from "./own-line.ts";
+import { runQueues } from "./queues/run-queues.ts";
+import { tryRaces } from "./races/try-races.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { type Origin, type Purpose, running, Server, siteOf } from "./server.ts";
 import { needsReplicas, unrest, until } from "./settling.ts";
 import type {
+  Actors,
   Address,
   ClusterOptions,
   Fault,
   FaultRule,
   FaultRun,
   IdleOptions,
+  JobQueue,
   MoveStage,
   Recording,
   RecordOptions,
+  ResultsOf,
+  RunQueuesOptions,
   Snapshot,
   TestCluster,
   TestNode,
   TriedFaults,
+  TriedRaces,
   TryFaultsOptions,
+  TryRacesOptions,
 } from "./types.ts";
 
 export const NODES_MAX = 64;
@@ -300,6 +308,18 @@ export class Cluster implements TestCluster {
     options: TryFaultsOptions = {},
   ): Promise<TriedFaults> {
     return tryFaults(this.#subject, body, options);
+  }
+
+  tryRaces<const All extends Actors>(
+    actors: All,
+    check: (results: ResultsOf<All>) => unknown,
+    options: TryRacesOptions = {},
+  ): Promise<TriedRaces> {
+    return tryRaces(this.#subject, actors, check, options);
+  }
+
+  runQueues(queues: JobQueue | readonly JobQueue[], options: RunQueuesOptions = {}): Promise<void> {
+    return runQueues(this.#subject, queues, options);
   }
 
   snapshot(): Promise<Snapshot> {

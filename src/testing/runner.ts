@@ -59,7 +59,8 @@ export type Site = {
   newRunner(dir: string | null, nodesFile?: string): Runner;
   /** Lets so much of the servers' time pass, as fast as the site can. */
   pass(ms: number): Promise<void>;
-  advance(ms: number): void;
+  /** With `movesWall` false, timeouts pass but no key expires. */
+  advance(ms: number, movesWall?: boolean): void;
   /** How far `advance` has put the wall clock ahead of `Date`. */
   readonly wall: { advancedMs: number };
   /** Runners reach only those on their own side. */

@@ -28,21 +28,29 @@ import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { processSite } from "./process-site.ts";
 import { projectDirectives } from "./project-directives.ts";
 import { projectTarget } from "./project-manifest.ts";
+import { runQueues } from "./queues/run-queues.ts";
+import { tryRaces } from "./races/try-races.ts";
 import { DEFAULTS, HOST, NODES_FILE, type Runner, type Site } from "./runner.ts";
 import type {
+  Actors,
   Fault,
   FaultRule,
   FaultRun,
   HttpAddress,
   IdleOptions,
+  JobQueue,
   Recording,
   RecordOptions,
+  ResultsOf,
+  RunQueuesOptions,
   ServerOptions,
   Snapshot,
   TestServer,
   TestStore,
   TriedFaults,
+  TriedRaces,
   TryFaultsOptions,
+  TryRacesOptions,
 } from "./types.ts";
 
 /** While a server is down the system may lend its port to somebody's outgoing connection. */
@@ -261,6 +269,18 @@ export class Server implements TestServer {
     options: TryFaultsOptions = {},
   ): Promise<TriedFaults> {
     return tryFaults(this.#subject, body, options);
+  }
+
+  tryRaces<const All extends Actors>(
+    actors: All,
+    check: (results: ResultsOf<All>) => unknown,
+    options: TryRacesOptions = {},
+  ): Promise<TriedRaces> {
+    return tryRaces(this.#subject, actors, check, options);
+  }
+
+  runQueues(queues: JobQueue | readonly JobQueue[], options: RunQueuesOptions = {}): Promise<void> {
+    return runQueues(this.#subject, queues, options);
   }
 
   cutOff(): void {

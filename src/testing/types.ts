@@ -214,6 +214,63 @@ export interface TriedFaults {
   readonly leftOut: string[];
 }
 
+/** The functions that race. An object gives them names. */
+export type Actors = readonly (() => unknown)[] | Readonly<Record<string, () => unknown>>;
+
+/** What each actor has returned, in the shape of the actors. */
+export type ResultsOf<All extends Actors> = {
+  -readonly [Name in keyof All]: All[Name] extends () => infer Result ? Awaited<Result> : never;
+};
+
+export interface TryRacesOptions {
+  /** Runs before each race, after the data is restored. Reset other state here. */
+  readonly beforeEach?: (() => unknown) | undefined;
+  /** Also lets the actors' keys expire between steps: all with an expiry, or those that match. */
+  readonly expire?: boolean | string | RegExp | undefined;
+  /** How often an order may switch from an actor that could go on, or expire a key; 2 by default. */
+  readonly maxInterruptions?: number | undefined;
+  /** 200 by default. */
+  readonly maxRuns?: number | undefined;
+  /** How long a step waits for an actor that awaits something else; 100 by default. */
+  readonly waitMs?: number | undefined;
+  /** A run that takes longer hangs; 3,000 by default. */
+  readonly timeoutMs?: number | undefined;
+  /** Tries only the order that a failure has printed. */
+  readonly only?: string | undefined;
+}
+
+export interface TriedRaces {
+  readonly runs: number;
+  /** Every order with up to this many interruptions has passed; -1 if not even those with none. */
+  readonly interruptions: number;
+  /** Known orders within `maxInterruptions` that were beyond `maxRuns`, or did not repeat. */
+  readonly leftOut: number;
+  /** There is no other order, with any number of interruptions. */
+  readonly exhaustive: boolean;
+}
+
+/** A `Queue` of BullMQ. */
+export interface JobQueue {
+  readonly name: string;
+  toKey(type: string): string;
+  isPaused(): Promise<boolean>;
+  getWorkers(): Promise<readonly unknown[]>;
+  getJobSchedulers(): Promise<
+    readonly { key: string; limit?: number | undefined; endDate?: number | undefined }[]
+  >;
+}
+
+export interface RunQueuesOptions {
+  /** Lets exactly so much time pass. Without it, time passes until no job is left. */
+  readonly forMs?: number | undefined;
+  /** BullMQ's workers. Those under a rate limit are woken when it ends. */
+  readonly workers?: readonly object[] | undefined;
+  /** Sets the fake `Date`. Not needed with the fake timers of Jest, Vitest or Sinon. */
+  readonly setTime?: ((unixMs: number) => void) | undefined;
+  /** The call rejects if no job starts or ends in so much real time; 3,000 by default. */
+  readonly timeoutMs?: number | undefined;
+}
+
 /** Watches and disturbs the clients of a server or cluster. Not with `process`. */
 export interface TrafficControl {
   /** Adds a rule, which lasts until it is used up, or until `restore` or the end of the test file. */
@@ -230,6 +287,17 @@ export interface TrafficControl {
    * be lost, from the data as it is now. Rejects if a run fails or hangs.
    */
   tryFaults(body: (run: FaultRun) => unknown, options?: TryFaultsOptions): Promise<TriedFaults>;
+  /**
+   * Runs the actors together in the orders that a server could see, each time from the data as it
+   * is now, and then calls `check`. Rejects at the first order that fails or hangs.
+   */
+  tryRaces<const All extends Actors>(
+    actors: All,
+    check: (results: ResultsOf<All>) => unknown,
+    options?: TryRacesOptions,
+  ): Promise<TriedRaces>;
+  /** Waits for the workers of these queues, and moves the fake `Date` to each job's due time. */
+  runQueues(queues: JobQueue | readonly JobQueue[], options?: RunQueuesOptions): Promise<void>;
 }
 
 export interface TestServer extends Address, TrafficControl {

@@ -4,7 +4,13 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { repositoryRoot } from "./environment.ts";
 
-const OUTPUTS = [/^42\n$/, / if the reply to INCR visits is lost: /, /^paid\n$/, /^1\n$/];
+const OUTPUTS = [
+  /^42\n$/,
+  / if the reply to INCR visits is lost: /,
+  /connection 1: GET stock; GET stock/,
+  /^paid\n$/,
+  /^1\n$/,
+];
 
 /** Throws unless this is what the programs print, in their order. */
 export function checkReadmeOutputs(printed: readonly string[]): void {

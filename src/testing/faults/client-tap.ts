@@ -55,6 +55,13 @@ type Batch = {
   phase: "held" | "running" | "losing";
 };
 
+export type HeldBatch = {
+  readonly client: number;
+  /** The others join the first once the batch runs. */
+  readonly commands: readonly SentCommand[];
+  release(): void;
+};
+
 /** A connection that a fault has closed, and that no new one has replaced. In real time. */
 export type Absence = { readonly openedMs: number; readonly closedMs: number };
 
@@ -293,6 +300,29 @@ export class ClientTap implements RequestTap {
     if (!this.#orders.isCutOff && clients.some(isBusy)) return Number.NaN;
     // A blocked command that gets its reply adds to the client's commands.
     return clients.reduce((sum, [{ totals }]) => sum + totals[0] + totals[2], this.#events);
+  }
+
+  /** The batches that wait to be released, oldest connection first. */
+  held(): HeldBatch[] {
+    return this.#clients().flatMap(([client, line]) => {
+      const { batch } = line;
+      if (batch?.phase !== "held") return [];
+      const release = (): void => {
+        batch.phase = "running";
+        this.#time.soon(() => client.resume());
+        this.#awaitBatchEnd(client, line, 0);
+      };
+      return [{ client: client.id, commands: batch.commands, release }];
+    });
+  }
+
+  isBlocked(id: number): boolean {
+    return this.#clients().some(([client]) => client.id === id && client.isBlocked);
+  }
+
+  /** Rises with each change of the data. */
+  get changes(): number {
+    return this.#server.context.stats.sum("dirty");
   }
 
   dropSubscribers(): void {

@@ -1,0 +1,181 @@
+/**
+ * `tryRaces()`: searches the orders of the actors' steps, with the fewest interruptions first.
+ * An order is known by its steps up to the last that differs from the race's own choice.
+ */
+import { warnApplication } from "../../env/log.ts";
+import { checkMs, TIMEOUT_MS } from "../faults/idle.ts";
+import { checkFields, checkPattern } from "../faults/selector.ts";
+import { checkCount, failureOf, type Subject, Trial } from "../faults/trial.ts";
+import type { Actors, TriedRaces, TryRacesOptions } from "../types.ts";
+import { type Choice, type Plan, Race } from "./race.ts";
+
+type Check = (results: never) => unknown;
+type RunRace = (plan: Plan, order: readonly string[]) => Promise<Race>;
+
+const OPTIONS = [
+  "beforeEach",
+  "expire",
+  "maxInterruptions",
+  "maxRuns",
+  "only",
+  "timeoutMs",
+  "waitMs",
+];
+const INTERRUPTIONS_MAX = 2;
+const RUNS_MAX = 200;
+const WAIT_MS = 100;
+const STEPS_SHOWN = 100;
+
+/** The orders that are known and not yet tried. */
+class Frontier {
+  /** False once an order has more interruptions than are allowed. */
+  hasAll = true;
+  /** By their number of interruptions. */
+  readonly orders: string[][][] = [[[]]];
+  readonly #known = new Set<string>();
+  readonly #interruptionsMax: number;
+
+  constructor(interruptionsMax: number) {
+    this.#interruptionsMax = interruptionsMax;
+  }
+
+  /** The fewest interruptions of an order that is left, or -1. */
+  get level(): number {
+    return this.orders.findIndex((orders) => orders.length > 0);
+  }
+
+  /** Adds the steps that a run could have taken instead. */
+  addAlternatives(choices: readonly Choice[]): void {
+    const before: string[] = [];
+    let used = 0;
+    for (const { options, taken } of choices) {
+      for (const { interruptions, label } of options) {
+        const level = used + interruptions;
+        if (level > this.#interruptionsMax) {
+          this.hasAll = false;
+          continue;
+        }
+        const order = [...before, label];
+        const isNew = !this.#known.has(order.join()) && label !== taken.label;
+        this.#known.add(order.join());
+        while (this.orders.length <= level) this.orders.push([]);
+        if (isNew) this.orders[level]!.push(order);
+      }
+      before.push(taken.label);
+      used += taken.interruptions;
+    }
+  }
+}
+
+async function search(run: RunRace, plan: Plan, options: TryRacesOptions): Promise<TriedRaces> {
+  const { maxInterruptions = INTERRUPTIONS_MAX, maxRuns = RUNS_MAX } = options;
+  const frontier = new Frontier(maxInterruptions);
+  /** The interruptions of each order that is left out. */
+  const missed: number[] = [];
+  let runs = 0;
+  for (; runs < maxRuns && frontier.level >= 0; runs++) {
+    const { level } = frontier;
+    const race = await run(plan, frontier.orders[level]!.shift()!);
+    if (!race.hasCommands && runs === 0)
+      throw new Error("The actors send no command to this server when they run a second time");
+    if (!race.followsOrder) missed.push(level);
+    frontier.addAlternatives(race.choices);
+  }
+  const unrepeated = missed.length;
+  for (const [level, orders] of frontier.orders.entries())
+    for (const _ of orders) missed.push(level);
+  const leftOut = missed.length;
+  if (leftOut > 0) {
+    const why = `${leftOut - unrepeated} are beyond maxRuns, and ${unrepeated} did not repeat`;
+    warnApplication(`tryRaces() has left out orders after ${runs} runs: ${why}`);
+  }
+  const interruptions = missed.reduce((most, level) => Math.min(most, level - 1), maxInterruptions);
+  return { runs, interruptions, leftOut, exhaustive: leftOut === 0 && frontier.hasAll };
+}
+
+function reportOf({ choices, story }: Race): string {
+  const lines = story.slice(0, STEPS_SHOWN).map((line, at) => `  ${at + 1}. ${line}`);
+  if (story.length > STEPS_SHOWN) lines.push(`  and ${story.length - STEPS_SHOWN} more steps`);
+  // The race takes the first option by itself.
+  const end = choices.findLastIndex(({ options, taken }) => taken !== options[0]) + 1;
+  const only = choices.slice(0, Math.max(end, 1)).map(({ taken }) => taken.label);
+  return `\n${lines.join("\n")}\nRepeat this run by adding the option { only: "${only.join(" ")}" }`;
+}
+
+/** Resolves with a race that has passed, and rejects otherwise. */
+async function runRace(
+  trial: Trial,
+  race: Race,
+  order: readonly string[],
+  check: (results: unknown[]) => unknown,
+  beforeEach: () => unknown = () => {},
+): Promise<Race> {
+  await trial.reset();
+  const unprepared = await trial.attempt(beforeEach);
+  if (unprepared !== null) throw failureOf("beforeEach fails", unprepared);
+  await trial.settle(0);
+  let results: unknown[] = [];
+  const failed = await trial.attempt(async () => (results = await race.run(order)));
+  race.stop();
+  if (failed?.hangs === false) await trial.attempt(() => race.ended());
+  await trial.settle(0);
+  if (failed !== null) throw failureOf("An actor fails", failed, reportOf(race));
+  const refuted = await trial.attempt(() => check(results));
+  if (refuted !== null) throw failureOf("The check fails", refuted, reportOf(race));
+  await trial.settle(0);
+  return race;
+}
+
+function planOf(actors: Actors, options: TryRacesOptions): Plan {
+  const { expire = false, maxInterruptions = 0, maxRuns = 1, only, waitMs = WAIT_MS } = options;
+  const named = Object.entries(typeof actors === "object" ? (actors ?? {}) : {});
+  if (named.length === 0 || named.some(([, act]) => typeof act !== "function"))
+    throw new TypeError("tryRaces() takes an array or object of functions, as in [() => buy()]");
+  checkCount("maxInterruptions", maxInterruptions, 0);
+  checkCount("maxRuns", maxRuns, 1);
+  checkMs({ waitMs });
+  const pattern = expire === false ? null : expire === true ? "*" : expire;
+  checkPattern("expire", pattern ?? undefined);
+  if (only !== undefined && !/^[scx]\d+( [scx]\d+| w)*$/.test(only))
+    throw new TypeError('only is an order that a failure has printed, as in "s1 c1 s2"');
+  return {
+    actors: named.map(([name, act], at) => [Array.isArray(actors) ? `actor ${at + 1}` : name, act]),
+    expire: pattern,
+    waitMs,
+    keys: [],
+    isShared: false,
+    pauseMs: 0,
+  };
+}
+
+export async function tryRaces(
+  subject: Subject,
+  actors: Actors,
+  check: Check,
+  options: TryRacesOptions,
+): Promise<TriedRaces> {
+  checkFields("tryRaces", options, OPTIONS);
+  const first = planOf(actors, options);
+  if (typeof check !== "function") throw new TypeError("tryRaces() takes a function as its check");
+  const trial = new Trial(subject, "tryRaces", options.timeoutMs ?? TIMEOUT_MS);
+  // Jest's strict matchers accept only the arrays and objects of the test's own realm.
+  const sandbox = subject.site.sandbox!;
+  const shaped = (results: unknown[]): unknown =>
+    Array.isArray(actors)
+      ? sandbox.Array.from(results)
+      : sandbox.Object.fromEntries(first.actors.map(([name], at) => [name, results[at]]));
+  const checkAll = (results: unknown[]): unknown => check(shaped(results) as never);
+  const run: RunRace = (plan, order) =>
+    runRace(trial, new Race(trial, plan), order, checkAll, options.beforeEach);
+  return await trial.conduct(async () => {
+    // The first run also connects clients and loads scripts, so its steps and pauses are untypical.
+    const { isShared, keys } = await run(first, []);
+    const plan = { ...first, isShared, keys, pauseMs: 0 };
+    if (options.only === undefined) return await search(run, plan, options);
+    // This run measures the actors' pauses, as the first of a search does.
+    await run(plan, []);
+    const { followsOrder } = await run(plan, options.only.split(" "));
+    if (!followsOrder) throw new Error(`The actors cannot take the order "${options.only}"`);
+    return { runs: 1, interruptions: -1, leftOut: 0, exhaustive: false };
+  });
+}

@@ -1,0 +1,100 @@
+/** `tryRaces`, `runQueues` and the end of a slow trial, in the package under each test runner. */
+import assert from "node:assert/strict";
+import { before, test } from "node:test";
+import { classicRaces } from "./classic-races.ts";
+import { MODULES, Project } from "./project.ts";
+
+const project = new Project();
+
+before(() => project.install("bullmq", "ioredis", "vitest"));
+
+const LOADS = `const assert = require("node:assert/strict");
+const { Queue, Worker } = require("bullmq");
+const { Redis } = require("ioredis");
+const { serverAt } = require("zerohop/testing");
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+const server = serverAt();
+const [a, b] = [0, 1].map(() => new Redis({ retryStrategy: () => 0 }).on("error", () => {}));`;
+
+/** The test "slow" must fail, by its runner's timeout. `fake` may evaluate to a `setTime`. */
+const testsOf = (slow: string, fake: string): string => `${LOADS}
+test("races", async () => {
+  for (const isFixed of [false, true])
+    for (const race of Object.values((${classicRaces})(a, b, server.store, isFixed))) {
+      const check = (results) => assert.ok(results instanceof Array && race.isRight(results));
+      const tried = server.tryRaces(race.actors, check, { ...race.options, timeoutMs: 60_000 });
+      await (isFixed ? tried : assert.rejects(tried, /check fails/));
+    }
+});
+let trial;
+const slow = () => (trial = server.tryFaults(async ({ fault }) => {
+  await a.get("k");
+  if (fault) await sleep(500);
+}));
+${slow};
+test("innocent", async () => {
+  server.store.set("mine", "1");
+  await assert.rejects(trial, /cut short/);
+  assert.equal(server.store.get("mine"), "1");
+});
+test("queue", async (...given) => {
+  let setTime;
+  ${fake};
+  const [ran, connection, beganMs] = [[], { host: "localhost" }, Date.now()];
+  const queue = new Queue("mail", { connection });
+  const handle = async () => {
+    await sleep(5);
+    ran.push(Math.round((Date.now() - beganMs) / 3_600_000));
+  };
+  const worker = new Worker("mail", handle, { connection, limiter: { max: 1, duration: 7_200_000 } });
+  for (const hours of [1, 2, 24]) await queue.add("mail", {}, { delay: hours * 3_600_000 });
+  await server.runQueues(queue, { setTime, workers: [worker], timeoutMs: 60_000 });
+  await Promise.all([worker.close(), queue.close()]);
+  assert.deepEqual(ran, [1, 3, 24]);
+});`;
+
+/** Runs Node, and turns the exit code of the one failing test into 0. */
+function run(...words: string[]): Promise<string> {
+  const options = `{ stdio: "inherit" }`;
+  const spawn = `require("child_process").spawnSync(process.execPath, ${JSON.stringify(words)}, ${options})`;
+  return project.run(["-e", spawn]);
+}
+
+test("Jest", async () => {
+  const fake = `jest.useFakeTimers({ advanceTimers: true, doNotFake: ["nextTick", "setImmediate"] })`;
+  project.write({ "jest/a.test.js": testsOf(`test("slow", slow, 300)`, fake) });
+  const config = { transform: {}, cacheDirectory: "cache", setupFiles: ["zerohop/register"] };
+  const words = ["-i", "--testTimeout=60000", `--config=${JSON.stringify(config)}`, "/jest/a"];
+  assert.match(
+    await run(`${MODULES}/jest/bin/jest.js`, ...words),
+    /timeout of 300 ms.*1 failed, 3 passed/s,
+  );
+});
+
+test("Vitest", async () => {
+  const config = { test: { globals: true, testTimeout: 60_000, setupFiles: ["zerohop/register"] } };
+  project.write({
+    "vitest/a.test.js": testsOf(
+      `test("slow", slow, 300)`,
+      `vi.useFakeTimers({ toFake: ["Date"] })`,
+    ),
+    "vitest.config.mjs": `export default ${JSON.stringify(config)};`,
+  });
+  const output = await run(`${MODULES}/vitest/vitest.mjs`, "run", "vitest/a");
+  assert.match(output, /1 failed \| 3 passed/);
+  assert.match(output, /FAIL .* > slow/);
+});
+
+test("node:test", async () => {
+  const fake = `const [t] = given;
+  t.mock.timers.enable({ apis: ["Date"], now: Date.now() });
+  setTime = (ms) => t.mock.timers.setTime(ms)`;
+  // Without getTestContext, only a restore ends the trial.
+  const slow = `test("slow", { timeout: 300 }, slow);
+  test("restores", () => require("node:test").getTestContext ?? server.restore())`;
+  project.write({
+    "node/a.test.js": `const { test } = require("node:test");\n${testsOf(slow, fake)}`,
+  });
+  const words = ["--import", "zerohop/register", "--test", "--test-reporter=tap", "node/a.test.js"];
+  assert.match(await run(...words), /^not ok 2 - slow.*# pass 4/ms);
+});

@@ -1,0 +1,217 @@
+/** `tryRaces`: what it finds, what it reports, and that its orders are those of Redis. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
+import { Cluster, Redis } from "ioredis";
+import { createClient } from "redis";
+import { Mutex } from "redis-semaphore";
+import { startCluster } from "../../src/testing/cluster.ts";
+import { startServer } from "../../src/testing/server.ts";
+import { isLong, needs } from "../support/environment.ts";
+import { Random, seedText, testSeeds } from "../support/random.ts";
+import { startReference } from "../support/servers.ts";
+import { classicRaces } from "./classic-races.ts";
+
+const PATIENT = { timeoutMs: 60_000 };
+
+async function start(t: TestContext) {
+  const server = await startServer();
+  const [a, b] = [new Redis(server), new Redis(server)];
+  t.after(() => {
+    a.disconnect();
+    b.disconnect();
+    return server.stop();
+  });
+  return { a, b, server, store: server.store! };
+}
+
+type Counter = {
+  get(key: string): Promise<unknown>;
+  set(key: string, value: string): Promise<unknown>;
+};
+
+async function increment(redis: Counter, read = "n", written = "n"): Promise<void> {
+  await redis.set(written, String(Number(await redis.get(read)) + 1));
+}
+
+test("finds five classic races, and passes their corrections", async (t) => {
+  const { a, b, server, store } = await start(t);
+  for (let round = 0; round < (isLong ? 100 : 1); round++)
+    for (const isFixed of [false, true])
+      for (const [name, race] of Object.entries(classicRaces(a, b, store, isFixed))) {
+        const check = (results: unknown[]) => assert.ok(race.isRight(results), name);
+        const tried = server.tryRaces(race.actors, check, { ...race.options, ...PATIENT });
+        await (isFixed ? tried : assert.rejects(tried, new RegExp(`check fails: ${name}`)));
+      }
+});
+
+test("prints the order, and repeats it", async (t) => {
+  const { a, b, server, store } = await start(t);
+  const actors = { ada: () => increment(a), bob: () => increment(b) };
+  const check = () => assert.ok(store.get("n") === "2", "lost");
+  const message = [
+    "The check fails: lost",
+    "  1. ada starts",
+    "  2. connection 1: GET n",
+    "  3. bob starts",
+    "  4. connection 2: GET n",
+    "  5. connection 2: SET n 1",
+    "  6. connection 1: SET n 1",
+    'Repeat this run by adding the option { only: "s1 c1 s2" }',
+  ].join("\n");
+  await assert.rejects(server.tryRaces(actors, check, PATIENT), { message });
+  await assert.rejects(server.tryRaces(actors, check, { ...PATIENT, only: "s1 c1 s2" }), {
+    message,
+  });
+  await assert.rejects(server.tryRaces(actors, check, { only: "c7" }), /cannot take the order/);
+  assert.equal(store.dbsize(), 0);
+});
+
+test("says what it has covered", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const { a, b, server } = await start(t);
+  const covered = (options: object) =>
+    server.tryRaces([() => a.incr("n"), () => b.incr("n")], () => {}, { ...PATIENT, ...options });
+  assert.deepEqual(await covered({}), { runs: 6, interruptions: 2, leftOut: 0, exhaustive: true });
+  const bounded = { runs: 2, interruptions: 0, leftOut: 0, exhaustive: false };
+  assert.deepEqual(await covered({ maxInterruptions: 0 }), bounded);
+  assert.deepEqual(await covered({ maxRuns: 2 }), { ...bounded, leftOut: 2 });
+  assert.match(String(mock.calls[0]!.arguments[0]), /2 are beyond maxRuns/);
+});
+
+test("finds a race of actors that share a client", async (t) => {
+  const { a, server, store } = await start(t);
+  const other = await createClient(server).connect();
+  for (const redis of [a, other]) {
+    const actor = () => increment(redis);
+    const tried = server.tryRaces([actor, actor], () => assert.equal(store.get("n"), "2"), PATIENT);
+    await assert.rejects(tried, /connection 1: GET n; GET n/);
+  }
+  other.destroy();
+});
+
+test("waits for an actor that awaits something else between its commands", async (t) => {
+  const { a, b, server, store } = await start(t);
+  const actor = (redis: Redis, name: string) => async () => {
+    await redis.rpush("log", name);
+    await delay(5);
+    await redis.rpush("log", name);
+  };
+  const logs = new Set<string>();
+  const check = () => logs.add(store.lrange("log", 0, -1).join(""));
+  await server.tryRaces([actor(a, "a"), actor(b, "b")], check, { ...PATIENT, waitMs: 10_000 });
+  assert.deepEqual([...logs].sort(), ["aabb", "abab", "abba", "baab", "baba", "bbaa"]);
+});
+
+test("on a shared client, runs others both before and after the end of such a wait", async (t) => {
+  const { a, server, store } = await start(t);
+  const slow = async () => {
+    await a.rpush("log", "a");
+    for (let turns = 0; turns < 100; turns++) await turn();
+    await a.rpush("log", "a");
+  };
+  const quick = () => a.rpush("log", "b").then(() => a.rpush("log", "b"));
+  const logs = new Set<string>();
+  const check = () => logs.add(store.lrange("log", 0, -1).join(""));
+  await server.tryRaces([slow, quick], check, { ...PATIENT, waitMs: 10_000 });
+  for (const log of ["aabb", "abab", "abba", "baba", "bbaa"]) assert.ok(logs.has(log), log);
+});
+
+test("lets the others run while an actor blocks or polls for a lock", async (t) => {
+  const { a, b, server, store } = await start(t);
+  const pair = { taken: () => a.blpop("jobs", 0), added: () => b.rpush("jobs", "mail") };
+  await server.tryRaces(pair, ({ taken }) => assert.equal(taken?.[1], "mail"), PATIENT);
+  const locked = (redis: Redis) => async () => {
+    const mutex = new Mutex(redis, "n", { retryInterval: 1 });
+    await mutex.acquire();
+    await increment(redis);
+    await mutex.release();
+  };
+  const check = () => assert.equal(store.get("n"), "2");
+  const options = { ...PATIENT, maxInterruptions: 1 };
+  const { interruptions } = await server.tryRaces([locked(a), locked(b)], check, options);
+  assert.equal(interruptions, 1);
+});
+
+test("reports an actor that fails or hangs, and refuses what makes no sense", async (t) => {
+  const { a, b, server } = await start(t);
+  const run = (actors: unknown, options = {}) => server.tryRaces(actors as [], () => {}, options);
+  await assert.rejects(run([() => a.set("k", "v"), () => b.incr("k")]), /actor fails: ERR value/);
+  await assert.rejects(run([() => {}]), /send no command/);
+  for (const actors of [[], null, [Promise.resolve()]])
+    await assert.rejects(run(actors), TypeError);
+  for (const options of [{ maxRuns: 0 }, { expire: 1 }, { only: "GET" }, { expires: true }])
+    await assert.rejects(run([() => {}], options), /Type|Range/);
+  await assert.rejects(run([() => a.blpop("k", 0)], { timeoutMs: 500 }), /hangs for 500 ms/);
+});
+
+test("orders the nodes of a cluster", async (t) => {
+  const cluster = await startCluster({ replicas: 0 });
+  const redis = new Cluster(cluster.seeds, { redisOptions: { disconnectTimeout: 0 } });
+  t.after(() => {
+    redis.disconnect();
+    return cluster.stop();
+  });
+  const actors = [() => increment(redis, "a", "b"), () => increment(redis, "b", "a")];
+  const check = async () => assert.notEqual(await redis.get("a"), await redis.get("b"));
+  await assert.rejects(cluster.tryRaces(actors, check, PATIENT), /check fails.*connection 2: GET/s);
+});
+
+function interleavings(left: readonly number[]): number[][] {
+  if (left.every((count) => count === 0)) return [[]];
+  return left.flatMap((count, actor) =>
+    count === 0 ? [] : interleavings(left.with(actor, count - 1)).map((rest) => [actor, ...rest]),
+  );
+}
+
+test(
+  "finds the outcomes that all orders have on Redis, and no others",
+  needs("redis-8"),
+  async (t) => {
+    const { a, b, server } = await start(t);
+    const reference = await startReference();
+    const witness = new Redis(reference.address as { port: number });
+    t.after(() => {
+      witness.disconnect();
+      return reference.stop();
+    });
+    for (const seed of testSeeds(isLong ? 50 : 2)) {
+      const random = new Random(seed);
+      const command = (): string[] => {
+        const key = random.chance(0.7) ? "x" : "y";
+        const all = [
+          ["get", key],
+          ["incr", key],
+          ["append", key, "1"],
+          ["getdel", key],
+        ];
+        return random.shuffled(all)[0]!;
+      };
+      const batch = () => Array.from({ length: random.between(1, 2) }, command);
+      const programs = [a, b].map(() => [batch(), batch()]);
+      const expected = new Set<string>();
+      for (const order of interleavings(programs.map(({ length }) => length))) {
+        await witness.flushall();
+        const replies: unknown[][] = programs.map(() => []);
+        for (const actor of order)
+          replies[actor]!.push(
+            await witness.pipeline(programs[actor]![replies[actor]!.length]).exec(),
+          );
+        expected.add(JSON.stringify(replies));
+      }
+      const actors = [a, b].map((redis, actor) => async () => {
+        const replies: unknown[] = [];
+        for (const commands of programs[actor]!)
+          replies.push(await redis.pipeline(commands).exec());
+        return replies;
+      });
+      const found = new Set<string>();
+      const check = (replies: unknown) => found.add(JSON.stringify(replies));
+      const { exhaustive } = await server.tryRaces(actors, check, {
+        ...PATIENT,
+        maxInterruptions: 9,
+      });
+      assert.deepEqual([found, exhaustive], [expected, true], seedText(seed));
+    }
+  },
+);
