@@ -9,7 +9,16 @@ import { workerShared } from "./sandbox.ts";
 type State = "open" | "closed";
 
 const LISTENERS: unique symbol = Symbol.for("zerohop.kitListeners");
+const WATCHER: unique symbol = Symbol.for("zerohop.kitListenerWatcher");
 const VARIABLE = "__ZEROHOP_KIT_LISTENERS";
+
+type Watcher = (address: string, isOpen: boolean) => void;
+
+const watching = workerShared as { [WATCHER]?: Watcher };
+
+export function watchKitListeners(watcher: Watcher): void {
+  watching[WATCHER] = watcher;
+}
 
 /** The kit's bundle and the engine's share it. */
 function listeners(): Map<string, State> {
@@ -21,7 +30,9 @@ function listeners(): Map<string, State> {
 
 /** Takes a port of loopback, or the path of a unix socket. */
 export function noteKitListener(at: number | string, state: State): void {
-  share(listeners().set(addressAt(at), state));
+  listeners().set(addressAt(at), state);
+  share();
+  watching[WATCHER]?.(addressAt(at), state === "open");
 }
 
 /** Notes where an embedded store listens. It does nothing in a thread that redirects no clients. */
@@ -29,15 +40,16 @@ export function noteStoreListener(at: number | string, isOpen: boolean): void {
   if (!(LISTENERS in workerShared)) return;
   if (isOpen) listeners().set(addressAt(at), "open");
   else listeners().delete(addressAt(at));
-  share(listeners());
+  share();
+  watching[WATCHER]?.(addressAt(at), isOpen);
 }
 
 function addressAt(at: number | string): string {
   return typeof at === "number" ? `localhost:${at}` : at;
 }
 
-function share(all: ReadonlyMap<string, State>): void {
-  const open = [...all.keys()].filter((address) => all.get(address) === "open");
+function share(): void {
+  const open = openKitListeners();
   if (open.length > 0) process.env[VARIABLE] = open.join("\n");
   else delete process.env[VARIABLE];
 }
@@ -47,9 +59,9 @@ export function kitListenerAt(address: string): State | undefined {
   return listeners().get(address);
 }
 
-/** The addresses in that state, as `kitListenerAt` takes them. */
-export function kitListeners(state: State): string[] {
-  return [...listeners().keys()].filter((address) => kitListenerAt(address) === state);
+/** As `kitListenerAt` takes them. */
+export function openKitListeners(): string[] {
+  return [...listeners().keys()].filter((address) => kitListenerAt(address) === "open");
 }
 
 export function forgetClosedKitListeners(): void {

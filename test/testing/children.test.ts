@@ -87,6 +87,24 @@ test("children reach the kit's servers and the addresses of passThrough", () =>
     2,
   ));
 
+test("a running child reaches a server of the kit that starts later, for as long as it listens", () =>
+  runs(`process.env.TMPDIR = process.env.TEMP = require("node:fs").mkdtempSync(process.cwd() + "/tmp-");
+    const waiting = \`process.on("message", (port) => {
+      const redis = new (require("ioredis"))(port, "127.0.0.1", { retryStrategy: null });
+      redis.on("error", ({ message }) => process.send(message)).on("ready", () => process.send("ready"));
+    })\`;
+    const running = require("node:child_process").spawn(process.execPath, ["-e", waiting], { stdio: ["ipc"] });
+    const dial = async (port) => (running.send(port), (await once(running, "message"))[0]);
+    try {
+      const server = await kit.startServer();
+      assert.equal(await dial(server.port), "ready");
+      await server.stop();
+      assert.match(await dial(server.port), REFUSED);
+      assert.deepEqual(require("node:fs").readdirSync(process.env.TMPDIR).filter((name) => /listener/.test(name)), []);
+    } finally {
+      running.kill();
+    }`));
+
 test("a child that loads the line has servers and rules of its own", () =>
   runs(
     `assert.equal(await child(["--import", "zerohop/register", file, "ioredis", port]), "OK\\n");

@@ -5,7 +5,8 @@
  */
 import { ownFolder } from "../../env/engine-loader.ts";
 import { exists } from "../../env/files/paths.ts";
-import { kitListeners } from "../../env/kit-listeners.ts";
+import { openKitListeners, watchKitListeners } from "../../env/kit-listeners.ts";
+import { ListenerMarks } from "../../env/listener-marks.ts";
 import { adaptChildren, ownEnvironment } from "../../env/process/child-environments.ts";
 import { type Place, placesInEnvironment } from "./addresses.ts";
 import type { FileRedirect } from "./file-redirect.ts";
@@ -14,19 +15,27 @@ import { settingsIn, type TreeSettings, treeCommand, treeVariables } from "./tre
 
 /** Jest and Vitest set these for their workers. */
 const WORKER_VARIABLES: readonly string[] = ["JEST_WORKER_ID", "VITEST_MODE"];
-/** A killed server may restart while the child runs. The size of an environment is limited. */
-const CLOSED_LISTENERS_MAX = 64;
 
 /** `activeFile` returns the test file that is running, if it has a redirect. */
 export function guardChildren(activeFile: () => FileRedirect | null): void {
   const folder = ownFolder();
   // Under `run`, children share its servers. A user's bundle of the kit has no preload.
   if (isInTree(ownEnvironment()) || !exists(folder, PRELOAD_FILE)) return;
+  let marks: ListenerMarks | undefined;
+  const parents = new WeakSet<FileRedirect>();
+  // A child's settings have only the servers that listened when it started.
+  watchKitListeners((address, isOpen) => {
+    const file = isOpen ? activeFile() : null;
+    if (file !== null && parents.has(file)) marks?.add(address);
+    else marks?.remove(address);
+  });
   adaptChildren(
     (env) => {
       const file = activeFile();
       if (file === null || isInTree(env) || isRunnersWorker(env)) return {};
-      return treeVariables(folder, settingsOf(file), env);
+      parents.add(file);
+      marks ??= new ListenerMarks();
+      return treeVariables(folder, settingsOf(file, marks), env);
     },
     (words, cwd) => (activeFile() === null ? [...words] : treeCommand(folder, words, cwd)),
     false,
@@ -42,14 +51,14 @@ function isRunnersWorker(env: NodeJS.ProcessEnv): boolean {
   return WORKER_VARIABLES.some((name) => env[name] && !ownEnvironment()[name]);
 }
 
-function settingsOf(file: FileRedirect): TreeSettings {
+function settingsOf(file: FileRedirect, marks: ListenerMarks): TreeSettings {
   const { routes } = file;
   file.followRunner();
-  const kit = [...kitListeners("open"), ...kitListeners("closed").slice(-CLOSED_LISTENERS_MAX)];
   return {
     path: null,
+    marks: marks.prefix,
     intercept: routes.placesOf("memory"),
-    passThrough: [...kit.map(placeOfListener), ...routes.placesOf("network")],
+    passThrough: [...openKitListeners().map(placeOfListener), ...routes.placesOf("network")],
     named: placesInEnvironment(file.env),
     pinsNode: false,
     standIn: null,

@@ -7,11 +7,11 @@ import { addressOf, endpointOf, type Place, seedsOf } from "./addresses.ts";
 
 type Seeds = Parameters<typeof seedsOf>[0];
 type IoredisCluster = { resolveStartupNodeHostnames: unknown; readonly startupNodes: Seeds };
-type NodeRedisCluster = { getSlotRandomNode: unknown; duplicate(): Seeds };
+type NodeRedisCluster = { getSlotMaster: unknown; duplicate(): Seeds };
 type ClusterClient = IoredisCluster | NodeRedisCluster;
 
 export function isClusterClient(emitter: object): emitter is ClusterClient {
-  return "resolveStartupNodeHostnames" in emitter || "getSlotRandomNode" in emitter;
+  return "resolveStartupNodeHostnames" in emitter || "getSlotMaster" in emitter;
 }
 
 export class ClusterSeeds {
@@ -37,7 +37,7 @@ export class ClusterSeeds {
 
 function readSeeds(client: ClusterClient): Place[] {
   try {
-    return seedsOf("getSlotRandomNode" in client ? optionsOf(client) : client.startupNodes) ?? [];
+    return seedsOf("getSlotMaster" in client ? optionsOf(client) : client.startupNodes) ?? [];
   } catch {
     // The client reports bad seeds itself.
     return [];

@@ -4,6 +4,7 @@ import type { Diversion, DivertHooks } from "../../env/divert-hooks.ts";
 import { type EnvFile, envFiles, workingDirectory } from "../../env/files/env-files.ts";
 import { settleEnvFiles } from "../../env/files/env-reads.ts";
 import { folderPorts } from "../../env/folder-ports.ts";
+import { isMarked } from "../../env/listener-marks.ts";
 import { warnApplication } from "../../env/log.ts";
 import { onBunClientUse } from "../../env/runtime.ts";
 import { refusedError } from "../../env/sockets/refused-error.ts";
@@ -85,7 +86,8 @@ export class TreeMember implements DivertHooks {
     const place = { host: options.host, path: options.path, port: options.port };
     const client = dialingClient(callers);
     const decision = this.routes.decide(place, client, this.env);
-    if (decision === "network") return null;
+    const marks = this.settings?.marks;
+    if (decision === "network" || (marks && isMarked(marks, addressOf(place)))) return null;
     if (decision === "other") {
       if (isServerDialing(callers) || isFolderServer(place)) return null;
       const isProjects = client !== "http" && addressOf(place) === this.projectAddress;

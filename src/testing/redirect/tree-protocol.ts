@@ -26,6 +26,8 @@ import type { ProjectServer } from "./project-server.ts";
 export type TreeSettings = {
   /** Of the socket. Null for the children of a test, which get no servers: see `child-guard.ts`. */
   readonly path: string | null;
+  /** For those children: the prefix of the test's `ListenerMarks`. */
+  readonly marks?: string;
   readonly intercept: readonly Place[];
   readonly passThrough: readonly Place[];
   /** The servers in the environment of `run`. A child that lacks the variables may dial them too. */
