@@ -8,7 +8,7 @@ import { watchEnvReads } from "../env/files/env-reads.ts";
 import { forgetClosedKitListeners } from "../env/kit-listeners.ts";
 import { adaptChildren, threadVariables } from "../env/process/child-environments.ts";
 import { isClusterClient } from "../testing/redirect/cluster-seeds.ts";
-import { restoreDropped } from "../testing/redirect/node-wrapper.ts";
+import { PRELOAD_FILE, restoreDropped } from "../testing/redirect/node-wrapper.ts";
 import { TreeMember } from "../testing/redirect/tree-member.ts";
 import { settingsIn, treeCommand, treeVariables } from "../testing/redirect/tree-protocol.ts";
 
@@ -21,7 +21,7 @@ if (settings !== null)
     // The child may be the first process of a nested tree.
     (env) => treeVariables(import.meta.dirname, settingsIn(env) ?? settings, env),
     (words, cwd) => treeCommand(import.meta.dirname, words, cwd),
-    true,
+    { path: `${import.meta.dirname}/${PRELOAD_FILE}`, isLoaded: true },
   );
 if (settings?.standIn) watchEnvReads();
 // From here on, stores note where they listen.

@@ -84,6 +84,34 @@ test("zerohop/register knows clients by Bun's stack frames", needsRuntime("bun")
   assert.equal(stdout + stderr, "2\n");
 });
 
+test("Bun's children and threads are refused, or share a tree", needsRuntime("bun"), async (t) => {
+  const [folder, server] = [temporaryFolder(), await startServer()];
+  t.after(() => removeFolder(folder));
+  t.after(() => server.stop());
+  await copyPackage(join(folder, "node_modules/zerohop"));
+  symlinkSync(join(repositoryRoot, "node_modules/ioredis"), join(folder, "node_modules/ioredis"));
+  const client = `import { Redis } from "ioredis";
+    const redis = new Redis("${server.url}", { retryStrategy: null }).on("error", () => {});
+    console.log(String(await redis.incr("n").catch(() => "refused")));
+    redis.disconnect();`;
+  const main = `import { spawn, spawnSync } from "node:child_process";
+    import { once } from "node:events";
+    import { Worker } from "node:worker_threads";
+    spawnSync(process.execPath, ["client.js"], { stdio: "inherit" });
+    await once(spawn(process.execPath, ["client.js"], { stdio: "inherit", env: {} }), "exit");
+    await once(new Worker(import.meta.dirname + "/client.js"), "exit");`;
+  writeFileSync(join(folder, "client.js"), client);
+  writeFileSync(join(folder, "main.js"), main);
+  // Or the server would be known as the kit's.
+  const options = { folder, environment: { __ZEROHOP_KIT_LISTENERS: undefined } };
+  const alone = await runProgram("bun", ["--preload", "zerohop/register", "main.js"], options);
+  assert.equal(alone.stdout, "refused\n".repeat(3), alone.stderr);
+  const words = [await executable(), "run", "--redirect", "--", "bun", "main.js"];
+  const tree = await runProgram(process.execPath, words, options);
+  assert.equal(tree.stdout, "1\n2\n3\n", tree.stderr);
+  assert.equal(server.store!.get("n"), null);
+});
+
 test("with --keep-env, Bun's own client gets a warning", needsRuntime("bun"), async (t) => {
   const [folder, server] = [temporaryFolder(), await startServer()];
   t.after(() => removeFolder(folder));

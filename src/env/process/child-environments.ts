@@ -1,12 +1,16 @@
 /** Adapts every process and thread that this thread starts. */
 import type { WorkerOptions } from "node:worker_threads";
 import { replace } from "../dial-hooks.ts";
+import { isNode } from "../runtime.ts";
 
 /** The variables to set in an environment. */
 export type Additions = (env: NodeJS.ProcessEnv) => Readonly<Record<string, string>>;
 
 /** Takes and returns a program and its arguments. */
 export type Rewrite = (words: readonly string[], cwd: string) => string[];
+
+/** The file that the additions make a child load. `isLoaded`: this thread began with it too. */
+export type Preload = { readonly path: string; readonly isLoaded: boolean };
 
 type Options = { readonly env?: NodeJS.ProcessEnv; readonly cwd?: unknown };
 type Spawning = Options & { file: string; args: string[]; envPairs?: string[] };
@@ -32,8 +36,7 @@ export function threadVariables(): NodeJS.ProcessEnv {
   return (getEnvironmentData(THREAD_VARIABLES) ?? {}) as NodeJS.ProcessEnv;
 }
 
-/** `isPreload`: the caller is the preload that `additions` names, so plain threads inherit it. */
-export function adaptChildren(additions: Additions, rewrite: Rewrite, isPreload: boolean): void {
+export function adaptChildren(additions: Additions, rewrite: Rewrite, preload: Preload): void {
   const childProcess = process.getBuiltinModule("node:child_process");
   const threads = process.getBuiltinModule("node:worker_threads");
   const extended = (env: NodeJS.ProcessEnv): NodeJS.ProcessEnv => {
@@ -45,6 +48,11 @@ export function adaptChildren(additions: Additions, rewrite: Rewrite, isPreload:
   // All asynchronous functions end here, also in their promisified forms.
   replace(childProcess.ChildProcess.prototype, "spawn", (_child, [first], _callers, real) => {
     const options = first as Spawning | undefined;
+    // Bun has an object in place of `envPairs`.
+    for (const key of Object.getOwnPropertySymbols(options ?? {})) {
+      if (key.description === "bunEnv")
+        Reflect.set(options!, key, extended(Reflect.get(options!, key)));
+    }
     if (options?.envPairs !== undefined) {
       const env = Object.fromEntries(options.envPairs.map((pair) => pair.split(/(?!^)=(.*)/s)));
       options.envPairs = Object.entries(extended(env)).map((pair) => pair.join("="));
@@ -67,14 +75,20 @@ export function adaptChildren(additions: Additions, rewrite: Rewrite, isPreload:
   threads.Worker = new Proxy(threads.Worker, {
     construct(real, [file, options], target): object {
       const start = (own: unknown): object => Reflect.construct(real, [file, own], target);
-      if (isObject(options?.env)) return start({ ...options, env: extended(options.env) });
-      // With `execArgv`, Node reads NODE_OPTIONS again, and the program may have changed it.
-      const variables = additions(process.env);
+      const env = isObject(options?.env) ? extended(options.env) : undefined;
+      const variables = additions(env ?? process.env);
       threads.setEnvironmentData(THREAD_VARIABLES, variables);
-      const isInherited = isPreload && variables["NODE_OPTIONS"] === process.env["NODE_OPTIONS"];
-      if (isInherited || !("NODE_OPTIONS" in variables)) return start(options);
+      if (!("NODE_OPTIONS" in variables)) return start(options);
+      // Bun's threads neither inherit a preload nor read one from their environment.
+      if (!isNode)
+        return start({ ...options, preload: [preload.path, options?.preload ?? []].flat() });
+      if (env !== undefined) return start({ ...options, env });
+      // With `execArgv`, Node reads NODE_OPTIONS again, and the program may have changed it.
+      const { isLoaded } = preload;
+      if (isLoaded && variables["NODE_OPTIONS"] === process.env["NODE_OPTIONS"])
+        return start(options);
       return withVariables(variables, () =>
-        isPreload || options?.execArgv ? start(options) : startWithOwnFlags(start, options),
+        isLoaded || options?.execArgv ? start(options) : startWithOwnFlags(start, options),
       );
     },
   });

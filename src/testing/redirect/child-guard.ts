@@ -38,7 +38,7 @@ export function guardChildren(activeFile: () => FileRedirect | null): void {
       return treeVariables(folder, settingsOf(file, marks), env);
     },
     (words, cwd) => (activeFile() === null ? [...words] : treeCommand(folder, words, cwd)),
-    false,
+    { path: `${folder}/${PRELOAD_FILE}`, isLoaded: false },
   );
 }
 
