@@ -7,6 +7,7 @@
  * both files are loaded and their data is compared.
  */
 import { latin1Bytes } from "../base/bytes.ts";
+import type { Config } from "../config/config.ts";
 import type { Done } from "../env/files/disk.ts";
 import { eachKey, keyDigest } from "../keyspace/dataset-digest.ts";
 import { Digest } from "../keyspace/digest.ts";
@@ -24,7 +25,7 @@ const RECORDS_PER_SLICE = 65_536;
 type Dated = Origin & { readonly modifiedMs: number };
 
 /** Whether the start reads the log's manifest, to load the log or to check it. */
-export function looksAtLog({ context: { config } }: JournalDeps): boolean {
+export function looksAtLog(config: Config): boolean {
   return (
     config.appendOnly ||
     (config.flag("refuse-conflicting-files") && config.text("replicaof") === "")

@@ -101,7 +101,7 @@ export class FilePersistence implements Persistence {
       else checkIgnoredLog(this.parts, files, load);
     };
     if (isLogged) removeUnfinishedBases(this.parts);
-    const problem = looksAtLog(this.parts) ? files.read() : null;
+    const problem = looksAtLog(this.parts.context.config) ? files.read() : null;
     if (isLogged && problem === null) files.adoptOld(check);
     else check(problem);
   }

@@ -1,6 +1,6 @@
 /** An embedded store with a folder has its data again when it is opened anew. */
 import assert from "node:assert/strict";
-import fs, { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import fs, { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import path from "node:path";
 import { describe, test } from "node:test";
@@ -131,6 +131,26 @@ describe("a store with a folder", () => {
     await store.close();
     assert.throws(() => store.get("k"), /closed/);
     removeFolder(dir);
+  });
+
+  test("refuses the log of a store with another dbfilename, which would replace its data", async (t) => {
+    const dir = temporaryFolder();
+    t.after(() => removeFolder(dir));
+    const add = async (key: string, options: object): Promise<string[]> => {
+      await using store = open({ dir, ...options });
+      store.set(key, "v");
+      return store.keys("*").sort();
+    };
+    const other = { dbfilename: "other.rdb" };
+    await add("other", { ...other, appendonly: false });
+    await add("a", {});
+    for (const options of [other, { ...other, appendonly: false }, { dbfilename: "new.rdb" }])
+      assert.throws(() => open({ dir, ...options }), /DATA .*data of dump\.rdb.*appenddirname/);
+    assert.deepEqual(await add("more", { ...other, appenddirname: "other" }), ["more", "other"]);
+    assert.deepEqual(await add("b", {}), ["a", "b"]);
+    rmSync(path.join(dir, "appendonlydir", "appendonly.aof.dbfilename"));
+    assert.deepEqual(await add("c", { dbfilename: "renamed.rdb" }), ["a", "b", "c"]);
+    assert.throws(() => open({ dir }), /DATA .*data of renamed\.rdb/);
   });
 
   test("keeps other stores out until its last handle is closed, however long the path", async () => {

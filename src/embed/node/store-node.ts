@@ -16,6 +16,7 @@ import { MemoryDisk } from "../../env/files/memory-disk.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/aof/append-file.ts";
+import { looksAtLog } from "../../journal/file-conflicts.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { checkLogHasManifest, setOutdatedLogAside } from "../../node/folder-log.ts";
 import { planMember } from "../../node/member.ts";
@@ -41,6 +42,7 @@ import { JOURNAL_ENDED, LAPSED, NOT_LOGGED, NOT_TAKEN } from "../unconfirmed.ts"
 import { FirstThread, PATIENCE_MS } from "./first-thread.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 import { LastRing } from "./last-ring.ts";
+import { checkLogClaim, claimLog } from "./log-claim.ts";
 import { ReplicationLinks } from "./replication-links.ts";
 
 /** From another handle to the first one. */
@@ -209,12 +211,14 @@ export class StoreNode {
     const { config } = context;
     if (config.text(config.appendOnly ? "appenddirname" : "dbfilename") === "") return null;
     try {
+      if (looksAtLog(config)) checkLogClaim(config);
       setOutdatedLogAside(config);
       if (config.appendOnly) checkLogHasManifest(config);
     } catch (error) {
       return error instanceof StartError ? fromBinary(error.message) : errorText(error);
     }
     const problem = this.finish((done) => persistence.load(done));
+    if (problem === null && config.appendOnly) claimLog(config);
     return problem && fromBinary(problem);
   }
 
