@@ -236,3 +236,20 @@ test("calls that overtake a WAIT keep a few connections", async (t) => {
   const opened = (await infoField(client, "total_connections_received")) - before;
   assert.ok(opened <= 8, `${opened} connections`);
 });
+
+test("the stack of a call's error names the function that awaits it", async (t) => {
+  const client = await start(t);
+  await client.set("text", "a");
+  const calls = [
+    () => client.incr("text"),
+    () => client.callAny("NOSUCH"),
+    () => client.multi().incr("text").exec(),
+    () => client.runScript("return redis.error_reply('no')"),
+    () => client.blpop("text"),
+    () => Promise.all([client.incr("n"), client.close()]),
+  ];
+  for (const call of calls) {
+    const checkout = async () => void (await call());
+    await assert.rejects(checkout(), { stack: /^(?:Reply|Connection)Error: .*at async checkout/s });
+  }
+});

@@ -102,6 +102,19 @@ function hasWritten(requests: readonly Request[], reader: ElementReader): boolea
   return false;
 }
 
+/**
+ * Rejects with a copy of the error whose stack names the functions that await the call. The engine
+ * adds those only to an error that is made after an `await`, in a promise that the call's follows.
+ */
+async function withCallers(error: ReplyError | ConnectionError): Promise<never> {
+  // The call's promise begins to follow this one a step later.
+  await null;
+  await null;
+  throw error instanceof ReplyError
+    ? new ReplyError(error.message)
+    : new ConnectionError(error.code, error.message);
+}
+
 export class Call extends Waiting {
   protected readonly router: CallRouter;
   protected errand: Errand;
@@ -239,7 +252,9 @@ export class Call extends Waiting {
   }
 
   protected refuse(error: unknown): void {
-    this.reject(error);
+    const isOurs = error instanceof ReplyError || error instanceof ConnectionError;
+    if (isOurs && error !== this.errand.signal?.reason) this.resolve(withCallers(error));
+    else this.reject(error);
     this.router.ended();
   }
 

@@ -106,7 +106,8 @@ class Queue {
     };
     const results = (await sender.router.admit(send)) as unknown[] | null;
     const error = results?.find((result) => result instanceof ReplyError);
-    if (error !== undefined) throw error;
+    // A new error has the callers in its stack.
+    if (error !== undefined) throw new ReplyError(error.message);
     return results;
   }
 }
