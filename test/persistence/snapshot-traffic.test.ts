@@ -216,11 +216,10 @@ describe("large snapshots, which a thread of their own walks", needsOurs(), () =
   });
 });
 
-test("the slow log has a write that copies a large value", needsOurs(), async (t) => {
+test("the slow log has a write that copies a large value in one piece", needsOurs(), async (t) => {
   const options = { "slowlog-log-slower-than": 1000, "rdb-key-save-delay": 60_000_000 };
   const client = await (await run(t, folder(t), options)).connect();
-  const fields = "for n = 1, 200000 do redis.call('HSET', KEYS[1], n, n) end";
-  await client.call("EVAL", fields, 1, "a");
+  await client.call("SETRANGE", "a", 64 << 20, "x");
   // The walk pauses after this key of slot 0.
   await client.call("SET", "", "first");
   // Otherwise only the first call of a command, and every 64th, is timed.
