@@ -3,6 +3,7 @@ import { fromBinary, toBinary } from "../base/bytes.ts";
 import { livePrimaries, type Member, memberById, type View } from "../client/cluster-view.ts";
 import { blocks, CommandInfo, type Info, keysOf } from "../client/command-info.ts";
 import type { Peers } from "../client/peers.ts";
+import type { ServerReply } from "../client/reply-reader.ts";
 import { itemsOf, stringOf } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
 import type { Words } from "../tool/cli/cli.ts";
@@ -11,13 +12,14 @@ import { type Context, type Job, runJob, Stopped } from "../tool/cluster/job.ts"
 import { VERBS } from "../tool/cluster/verbs/all.ts";
 import { Flags } from "../tool/flags.ts";
 import type { Chronicle } from "./feed/chronicle.ts";
+import { silentPrimaries } from "./feed/survey.ts";
 import { type Api, Denial, type Running, STATUS } from "./picture.ts";
 import { withUtf8 } from "./shown-text.ts";
 
 /** Commands that change nothing, although the server does not flag them as reads. */
 const HARMLESS = new RegExp(
   "^(ping|echo|time|info|role|lastsave|(command|pubsub)(\\|.*)?|.*\\|help|(config|slowlog|events|hotkeys)\\|get|" +
-    "slowlog\\|len|client\\|(list|info)|acl\\|(whoami|cat)|function\\|(list|stats)|memory\\|(stats|doctor)|" +
+    "slowlog\\|len|client\\|(list|info|id|getname)|acl\\|(whoami|cat)|function\\|(list|stats)|memory\\|(stats|doctor)|" +
     "latency\\|(latest|history|histogram|doctor)|quorum\\|(info|members|myid)|scope\\|(list|owner|moves)|" +
     "cluster\\|(info|nodes|slots|shards|links|replicas|myid|myshardid|keyslot|slot-stats|(count|get)keysinslot))$",
 );
@@ -40,6 +42,11 @@ function checkCommand({ name, marks }: Info, rights: Rights, confirmed: string):
   if (HARMLESS.test(name)) return;
   // A script can call anything, and even one that only reads can run for ever.
   const isDangerous = marks.has("@dangerous") || marks.has("@scripting");
+  if (isDangerous && marks.has("readonly") && !rights.mayWrite)
+    throw new Denial(
+      STATUS.forbidden,
+      `A read-only console does not run ${name.toUpperCase()}, which can hold up the server.`,
+    );
   if (isDangerous || !marks.has("readonly")) checkWrite(rights, isDangerous ? confirmed : null);
 }
 
@@ -74,22 +81,28 @@ export async function runCommand(
   const owner = key === undefined ? undefined : view.owners[slotOf(key)];
   const quote = (text: string): string => withUtf8(syntax.quote(text));
   const usual = owner ?? livePrimaries(view)[0] ?? view.members[0]!;
-  const nodes =
-    node === "all" ? livePrimaries(view) : [node === "key" ? usual : memberNamed(view, node)];
-  return Promise.all(
-    nodes.map(async ({ name, address }) => {
-      const reply = await peers.ask(address, ...words);
-      const format = reply.mark === "$" && HARMLESS.test(info.name) ? "raw" : "formatted";
-      const text = fromBinary(show(reply, format, quote));
-      return {
-        node: name,
-        text:
-          text.length > REPLY_CHARACTERS_MAX
-            ? `${text.slice(0, REPLY_CHARACTERS_MAX)}\n(cut here)`
-            : text,
-      };
-    }),
-  );
+  const format = (reply: ServerReply): string => {
+    const style = reply.mark === "$" && HARMLESS.test(info.name) ? "raw" : "formatted";
+    const text = fromBinary(show(reply, style, quote));
+    return text.length > REPLY_CHARACTERS_MAX
+      ? `${text.slice(0, REPLY_CHARACTERS_MAX)}\n(cut here)`
+      : text;
+  };
+  if (node !== "all") {
+    const { address, name } = node === "key" ? usual : memberNamed(view, node);
+    return [{ node: name, text: format(await peers.ask(address, ...words)) }];
+  }
+  const answers = livePrimaries(view).map(async ({ address, name }) => ({
+    node: name,
+    text: await peers
+      .ask(address, ...words)
+      .then(format, (error) => `(no answer) ${error.message}`),
+  }));
+  const unsent = silentPrimaries(view).map(({ name, silence }) => ({
+    node: name,
+    text: `(not sent) It does not answer: ${silence}`,
+  }));
+  return [...unsent, ...(await Promise.all(answers))];
 }
 
 /** One job of the cluster tool, run for a page. */
@@ -135,7 +148,8 @@ export class Operation {
     this.running = { title, step: "", progress: null, isStopping: false, isPaused: false };
     try {
       await runJob(this.#context, job, ({ text }) => this.#context.note(text));
-      chronicle.add(`${title}: done`, `by ${this.#context.peers.access.username || "default"}`);
+      const user = this.#context.peers.access.username;
+      chronicle.add(`${title}: done`, user ? `by the user ${user}` : "by the default user");
     } catch (error) {
       if (error instanceof Stopped) chronicle.add(`${title}: cancelled`, "nothing is half moved");
       else chronicle.add(`${title}: failed`, (error as Error).message);

@@ -8,6 +8,7 @@ import type { Word } from "../client/connection.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, itemsOf, stringOf } from "../client/reply-values.ts";
 import { sha1Hex } from "../env/sha1.ts";
+import { bytesShown } from "./shown-text.ts";
 
 export const PAGE = 100;
 /** One request of a search reads this many pages at most. */
@@ -133,11 +134,12 @@ export type Reading = {
 /** With `sought`, only the rows that have this text somewhere. */
 export async function readRows(ask: Ask, type: string, reading: Reading): Promise<Rows> {
   const { isReversed, sought } = reading;
+  const bytes = bytesShown(sought);
   const rows: Row[] = [];
   let next: string | null = reading.cursor;
   for (let left = sought === "" ? 1 : SEARCHED_PAGES; left > 0 && next !== null; left--) {
     const page: Rows = await READERS.get(type)!(ask, next, isReversed);
-    rows.push(...page.rows.filter(({ cells }) => cells.some((cell) => cell.includes(sought))));
+    rows.push(...page.rows.filter(({ cells }) => cells.some((cell) => cell.includes(bytes))));
     next = page.next;
     if (rows.length >= PAGE) break;
   }

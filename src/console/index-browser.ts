@@ -5,9 +5,9 @@ import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
 import { counted, sum } from "../tool/wording.ts";
-import { keyInfo } from "./key-browser.ts";
+import { checkServed, keyInfo } from "./key-browser.ts";
 import type { Api, IndexCard, Picture } from "./picture.ts";
-import { shown } from "./shown-text.ts";
+import { shownLine } from "./shown-text.ts";
 
 const PAGE = 50;
 /** Shown with each result. */
@@ -22,8 +22,8 @@ const PART_SIZES = ["inverted_sz_mb", "vector_index_sz_mb", "doc_table_size_mb"]
 function fieldOf(reply: ServerReply): IndexCard["fields"][number] {
   const info = mapOf(reply);
   return {
-    identifier: shown(bytesOf(info.get("identifier"))),
-    name: shown(bytesOf(info.get("attribute"))),
+    identifier: shownLine(bytesOf(info.get("identifier"))),
+    name: shownLine(bytesOf(info.get("attribute"))),
     type: stringOf(info.get("type")),
     format: stringOf(info.get("data_type")),
     dimensions: numberOf(info.get("dim")),
@@ -40,10 +40,10 @@ function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
   const key = bytesOf(errors.get("last indexing error key"));
   return {
     id: name.toString("base64"),
-    name: shown(name),
+    name: shownLine(name),
     node,
     on: stringOf(definition.get("key_type")),
-    prefixes: itemsOf(definition.get("prefixes")).map((prefix) => shown(bytesOf(prefix))),
+    prefixes: itemsOf(definition.get("prefixes")).map((prefix) => shownLine(bytesOf(prefix))),
     fields: itemsOf(info.get("attributes")).map(fieldOf),
     documents: figure("num_docs"),
     bytes: Math.round(2 ** 20 * (figure(TOTAL_SIZE) || sum(PART_SIZES, figure))),
@@ -52,7 +52,7 @@ function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
     lastFailure:
       failures === 0 || reason === "" || reason === "N/A"
         ? null
-        : { reason, key: { id: key.toString("base64"), name: shown(key), node } },
+        : { reason, key: { id: key.toString("base64"), name: shownLine(key), node } },
   };
 }
 
@@ -67,10 +67,8 @@ export async function readIndexes(peers: Peers, { address, id }: Member): Promis
     address,
     names.map((name) => ["FT.INFO", name]),
   );
-  return replies.flatMap((reply, i) => {
-    if (/^NOPERM .* command/.test(stringOf(reply))) checked(reply);
-    return reply.mark === "-" ? [] : cardOf(id, names[i]!, reply);
-  });
+  checkServed(replies);
+  return replies.flatMap((reply, i) => (reply.mark === "-" ? [] : cardOf(id, names[i]!, reply)));
 }
 
 /**
@@ -115,7 +113,10 @@ export async function searchPage(
   const total = numberOf(count);
   const names = items.filter((_, n) => wanted.length === 0 || n % 2 === 0).map(bytesOf);
   const fieldsOf = (n: number): [string, string][] =>
-    [...mapOf(items[2 * n + 1])].map(([name, value]) => [name, shown(bytesOf(value), FIELD_BYTES)]);
+    [...mapOf(items[2 * n + 1])].map(([name, value]) => [
+      name,
+      shownLine(bytesOf(value), FIELD_BYTES),
+    ]);
   const fields = new Map(names.map((name, n) => [name.toString("base64"), fieldsOf(n)]));
   // An index may span the primaries of a cluster.
   const isCluster = asked.info["cluster_enabled"] === "1";

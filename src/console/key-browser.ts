@@ -1,5 +1,6 @@
 /** Keys and values, always a page at a time: the console never sends KEYS or HGETALL. */
 import type { Peers } from "../client/peers.ts";
+import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { counted } from "../tool/wording.ts";
 import {
@@ -23,7 +24,7 @@ import {
   type ValuePage,
 } from "./picture.ts";
 import { seriesPage } from "./series-browser.ts";
-import { headOf, NOT_TEXT, SHOWN_BYTES, shown } from "./shown-text.ts";
+import { headOf, NOT_TEXT, SHOWN_BYTES, shown, shownLine } from "./shown-text.ts";
 import { sketchPage } from "./sketch-browser.ts";
 import { formatsFor, looksLikeFloats } from "./vector-text.ts";
 
@@ -34,6 +35,7 @@ const WHOLE_BYTES_MAX = 16 << 20;
 /** The request of an edit has the old text and the new one. */
 const EDITED_BYTES_MAX = 32 * 1024;
 const VECTOR_BYTES_MAX = 32 * 1024;
+const NOT_SERVED = /^(NOPERM .* command|(CLUSTERDOWN|MASTERDOWN|LOADING|BUSY) )/;
 const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
   ["string", ["STRLEN", "byte"]],
   ["hash", ["HLEN", "field"]],
@@ -45,9 +47,10 @@ const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
   ["stream", ["XLEN", "entry", "entries"]],
 ]);
 
-/** The SCAN pattern that matches exactly this text. */
-export function literal(text: string): string {
-  return text.replace(/[\\*?[\]]/g, "\\$&");
+/** Throws an error that says nothing about a key or index: leaving that one out would mislead. */
+export function checkServed(replies: readonly ServerReply[]): void {
+  for (const reply of replies)
+    if (reply.mark === "-" && NOT_SERVED.test(stringOf(reply))) checked(reply);
 }
 
 /** Leaves out keys that are gone, have moved, or that the user may not read. */
@@ -64,16 +67,13 @@ export async function keyInfo(
       ["PTTL", key],
     ]),
   );
-  const denied = replies.find(
-    (reply) => reply.mark === "-" && /^NOPERM .* command/.test(stringOf(reply)),
-  );
-  if (denied !== undefined) checked(denied);
+  checkServed(replies);
   return keys.flatMap((key, i) => {
     const [type, bytes, ttl] = replies.slice(3 * i, 3 * i + 3);
     if (bytes?.mark !== ":") return [];
     return {
       id: key.toString("base64"),
-      name: shown(key),
+      name: shownLine(key),
       type: stringOf(type),
       bytes: numberOf(bytes),
       ttlMs: numberOf(ttl),
@@ -95,18 +95,14 @@ export async function describeKey(
     : typeName(type);
 }
 
-/** A value can be edited if the page shows it exactly, and a text area would keep it so. */
+/** A value can be edited if the page has all of it, and a text area would keep it as it is. */
 function partOf(name: Buffer, value: Buffer, limit: number): string | null {
-  const isExact = Buffer.from(shown(value, limit)).equals(value) && !value.includes("\r");
-  return isExact ? name.toString("base64") : null;
+  const isText = value.length <= limit && !NOT_TEXT.test(value.toString()) && !value.includes("\r");
+  return isText ? name.toString("base64") : null;
 }
 
-/** A stream's entry becomes its ID, and a line for each field. */
-function textsOf(type: string, { cells }: Row, limit: number): string[] {
-  const texts = cells.map((cell) => shown(cell, limit));
-  if (type !== "stream") return texts;
-  const lines = texts.flatMap((text, i) => (i % 2 === 1 ? `${text}: ${texts[i + 1]}` : []));
-  return [texts[0]!, lines.join("\n")];
+function textsOf({ cells }: Row, limit: number): string[] {
+  return cells.map((cell) => shown(cell, limit));
 }
 
 function partOfRow(type: string, { cells: [name, value] }: Row, limit: number): string | null {
@@ -116,7 +112,7 @@ function partOfRow(type: string, { cells: [name, value] }: Row, limit: number): 
 
 /** The formats of the hash fields that an index reads as vectors, by their names. */
 function vectorFormats(indexes: readonly IndexCard[], key: Buffer): Map<string, string> {
-  const name = shown(key);
+  const name = shownLine(key);
   const fields = indexes
     .filter(({ on, prefixes }) => on === "HASH" && prefixes.some((one) => name.startsWith(one)))
     .flatMap((index) => index.fields.filter(({ format }) => format !== ""));
@@ -153,7 +149,7 @@ export async function valuePage(
     ["PTTL", key],
   ]);
   const type = stringOf(checked(typeReply!));
-  const about = { name: shown(key), type, ttlMs: numberOf(ttl) };
+  const about = { name: shownLine(key), type, ttlMs: numberOf(ttl) };
   if (type === JSON_TYPE) return { ...(await wholeDocument(peers, address, key)), ...about };
   const what = type === "none" ? "This key is gone." : await describeKey(peers, address, key, type);
   const ask = askerOf(peers, address, key);
@@ -181,10 +177,10 @@ async function collectionPage(
 ): Promise<Omit<ValuePage, "what">> {
   const { next, rows } = await readRows(ask, type, reading);
   return {
-    rows: rows.map((row) => textsOf(type, row, SHOWN_BYTES)),
+    rows: rows.map((row) => textsOf(row, SHOWN_BYTES)),
     parts: rows.map((row) => partOfRow(type, row, SHOWN_BYTES)),
     binaries: rows.map(({ cells: [name, value] }) =>
-      type === "hash" ? binaryOf(value!, formats.get(shown(name!))) : null,
+      type === "hash" ? binaryOf(value!, formats.get(shownLine(name!))) : null,
     ),
     handles: rows.map(({ cells, reference }) => ({
       reference,
@@ -264,5 +260,5 @@ export async function wholeRow(
   const type = stringOf(await ask("TYPE"));
   const row = await findRow(ask, type, reference);
   if (row === null) throw new Denial(STATUS.refused, "This has moved or gone. Refresh the value.");
-  return { row: textsOf(type, row, WHOLE_BYTES_MAX), part: partOfRow(type, row, EDITED_BYTES_MAX) };
+  return { row: textsOf(row, WHOLE_BYTES_MAX), part: partOfRow(type, row, EDITED_BYTES_MAX) };
 }

@@ -16,6 +16,7 @@ import {
   type NewPart,
   STATUS,
 } from "./picture.ts";
+import { hasRules } from "./series-browser.ts";
 
 /** How to read one value of a key, and how to replace it. */
 function requestsFor(type: string, key: Buffer, part: Buffer, text: string): [Word[], Word[]] {
@@ -202,6 +203,11 @@ export async function rename(
     return;
   }
   await peers.call(address, "WATCH", key);
+  if (await hasRules(askerOf(peers, address, key)))
+    throw new Denial(
+      STATUS.refused,
+      "A compaction rule cannot follow this series into another slot or scope. Nothing was written.",
+    );
   const ttlMs = numberOf(await peers.call(address, "PTTL", key));
   const payload = await peers.call(address, "DUMP", key);
   if (payload.mark !== "$" || ttlMs === 0) throw new Denial(STATUS.refused, CHANGED);

@@ -1,5 +1,5 @@
 /** Lists, counts and deletes the keys that match a pattern, on all primaries, a page at a time. */
-import { isUp, livePrimaries, type Member, type View } from "../client/cluster-view.ts";
+import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
 import type { Peers } from "../client/peers.ts";
 import {
   bytesOf,
@@ -12,9 +12,10 @@ import {
 } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
 import { amount, sum } from "../tool/wording.ts";
-import { keyInfo, literal } from "./key-browser.ts";
+import { silentPrimaries } from "./feed/survey.ts";
+import { keyInfo } from "./key-browser.ts";
 import { type Api, Denial, type KeyFilter, type KeyPage, type Picture, STATUS } from "./picture.ts";
-import { shown } from "./shown-text.ts";
+import { globOf, literal, shownLine } from "./shown-text.ts";
 
 const PAGE = 100;
 const SCANS_PER_PAGE = 100;
@@ -74,8 +75,8 @@ export type Walk = KeyFilter & {
 };
 
 /** A count or deletion must not pass over the keys of a primary that is down. */
-export function checkAllAnswer({ members }: View): void {
-  const silent = members.find((member) => member.slots.length > 0 && !isUp(member));
+export function checkAllAnswer(view: View): void {
+  const [silent] = silentPrimaries(view);
   if (silent !== undefined)
     throw new Denial(
       STATUS.failed,
@@ -90,11 +91,14 @@ async function walk(
   wanted: number,
   visit: (node: KeySource, names: Buffer[]) => Promise<number>,
 ): Promise<string | null> {
-  const exact = pattern.replace(/\\(.)/g, "$1");
-  if (literal(exact) === pattern) {
-    for (const node of nodes) await visit(node, [Buffer.from(exact)].filter(node.lists));
+  const glob = globOf(pattern);
+  if (!/[*?[]/.test(glob.replace(/\\./gs, ""))) {
+    const key = Buffer.from(glob.replace(/\\(.)/gs, "$1"), "latin1");
+    const owner = nodes.find(({ slots }) => slots.includes(slotOf(key)));
+    for (const node of owner ? [owner] : nodes) await visit(node, [key].filter(node.lists));
     return null;
   }
+  const filter = ["MATCH", Buffer.from(glob, "latin1"), ...(type ? ["TYPE", type] : [])];
   let at = Number(from.split(" ")[0]);
   let cursor = from.split(" ")[1] ?? "0";
   for (
@@ -104,7 +108,7 @@ async function walk(
   ) {
     const node = nodes[at]!;
     const count = wanted > PAGE || (scans > 0 && found === 0) ? 10 * PAGE : PAGE;
-    const options = ["MATCH", pattern, "COUNT", count, ...(type ? ["TYPE", type] : [])];
+    const options = [...filter, "COUNT", count];
     const [next, names] = itemsOf(await peers.call(node.address, "SCAN", cursor, ...options));
     found += await visit(node, itemsOf(names).map(bytesOf).filter(node.lists));
     cursor = stringOf(next);
@@ -178,7 +182,7 @@ export async function prefixList(
     { nodes, pattern: "*", type: "", cursor: "0" },
     BATCH,
     async (_, names) => {
-      for (const prefix of names.flatMap((name) => prefixOf(shown(name)) ?? []))
+      for (const prefix of names.flatMap((name) => prefixOf(shownLine(name)) ?? []))
         counts.set(prefix, (counts.get(prefix) ?? 0) + 1);
       keys += names.length;
       return names.length;

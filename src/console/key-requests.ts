@@ -17,7 +17,7 @@ import {
   type Walk,
 } from "./key-list.ts";
 import { Denial, type Key, type Picture, STATUS } from "./picture.ts";
-import { shown } from "./shown-text.ts";
+import { shownLine } from "./shown-text.ts";
 import { testItem } from "./sketch-browser.ts";
 import { pendingPage, streamGroups } from "./stream-browser.ts";
 
@@ -65,7 +65,7 @@ async function makeKey(
   if (node === undefined) throw new Denial(STATUS.failed, "No primary answers.");
   await write(node.address, key);
   const database = body["database"] as number;
-  return { id: key.toString("base64"), name: shown(key), node: node.id, database };
+  return { id: key.toString("base64"), name: shownLine(key), node: node.id, database };
 }
 
 function walkOf({ picture, text, view }: KeyRequest): Walk {

@@ -9,7 +9,7 @@ import { bytesOf, checked, itemsOf, pairsOf, stringOf } from "../client/reply-va
 import { nowMs, repeat, unixMs } from "../env/client-time.ts";
 import { CLIENT_NAME } from "./feed/chronicle.ts";
 import { Denial, type LiveLine, type LivePage, type LiveRequest, STATUS } from "./picture.ts";
-import { SHOWN_BYTES, shown, withUtf8 } from "./shown-text.ts";
+import { SHOWN_BYTES, shown, shownQuoted } from "./shown-text.ts";
 
 const VIEWS_MAX = 8;
 /** Between two requests: the lines that are kept, and how many end the view. */
@@ -81,8 +81,7 @@ class LiveView {
     if (words === OWN_GREETING && !isLocal) this.#noteOwn(client);
     if (this.#own.has(client) || (isLocal && OWN_COMMANDS.test(words))) return;
     const source = `${label}${isLocal ? "unix socket" : address}${database === "0" ? "" : ` db ${database}`}`;
-    const text = shown(Buffer.from(withUtf8(words), "latin1"));
-    this.#add({ unixMs: unixMs(), client, source, text });
+    this.#add({ unixMs: unixMs(), client, source, text: shownQuoted(words) });
   }
 
   #noteOwn(client: string): void {

@@ -33,6 +33,10 @@ export type Picture = {
   readonly round: number;
   /** The first address. A dangerous command is confirmed by typing it. */
   readonly name: string;
+  /** The address of a node that answers. */
+  readonly entrance: string;
+  /** The names of the primaries that do not. */
+  readonly silent: readonly string[];
   readonly kind: string;
   readonly isCluster: boolean;
   readonly nodes: readonly NodeCard[];
@@ -102,6 +106,8 @@ export type KeyLine = {
   readonly figure: string;
   /** Finds these keys with SCAN. */
   readonly pattern: string;
+  /** Of a single key: its bytes in base64. */
+  readonly id?: string;
 };
 
 export type Happening = {
@@ -148,6 +154,7 @@ export type KeyPage = {
 };
 export type ValuePage = {
   readonly what: string;
+  /** A stream's entry is its ID, then its fields and their values. */
   readonly rows: readonly (readonly string[])[];
   /** For each row, the field, index or member that names it, in base64; null if it is read-only. */
   readonly parts: readonly (string | null)[];

@@ -4,7 +4,7 @@ import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-val
 import { counted, grouped } from "../tool/wording.ts";
 import type { Ask } from "./collection-browser.ts";
 import type { SeriesChart, ValuePage } from "./picture.ts";
-import { shown } from "./shown-text.ts";
+import { shownLine } from "./shown-text.ts";
 
 const POINTS_MAX = 400;
 /** One request aggregates about this many samples at most, so that it holds its lock briefly. */
@@ -14,7 +14,7 @@ const REQUESTS_MAX = 20;
 const LISTED_SAMPLES = 100;
 
 function textOf(reply: ServerReply | undefined): string {
-  return shown(bytesOf(reply));
+  return shownLine(bytesOf(reply));
 }
 
 /** Redis spells values in its own way, such as "5E-1" and "Infinity". */
@@ -63,6 +63,13 @@ function settingRows(info: ReadonlyMap<string, ServerReply>): string[][] {
       `${stringOf(aggregator)} of each ${grouped(numberOf(bucketMs))} ms into ${textOf(key)}`,
     ]),
   ];
+}
+
+/** Whether the key is the source or the destination of a compaction rule, which DUMP leaves out. */
+export async function hasRules(ask: Ask): Promise<boolean> {
+  if (stringOf(await ask("TYPE")) !== "TSDB-TYPE") return false;
+  const info = mapOf(await ask("TS.INFO"));
+  return itemsOf(info.get("rules")).length > 0 || info.get("sourceKey")?.mark !== "nil";
 }
 
 /** The samples come newest first. A cursor is `=` and the time to go on with. */

@@ -1,7 +1,21 @@
-/** How stored bytes appear on the page. */
+/**
+ * How stored bytes appear on the page. Different bytes look different: whatever is no text, or
+ * could not be seen, becomes `\xNN`, and so does a backslash that would read as such an escape.
+ */
+import { fromBinary, toBinary } from "../base/bytes.ts";
 
 export const SHOWN_BYTES = 1024;
 export const NOT_TEXT: RegExp = /[\ufffd\x00-\x08\x0e-\x1f]/;
+
+const ESCAPE = /\\x([\da-fA-F]{2})/g;
+const FALSE_ESCAPE = /\\(?=x[\da-fA-F]{2})/g;
+/** Joiners, selectors and marks belong to scripts and emoji, but after ASCII they make twins. */
+const UNSEEN =
+  /^[ \n]|[ \n]$| (?=\n)|(?<![^\0-\x7f])[\p{Join_C}\p{M}]|(?![ \n\p{Join_C}\p{M}])[\p{C}\p{Z}\p{DI}]/gu;
+
+function escaped(bytes: Buffer): string {
+  return bytes.toString("hex").replace(/../g, "\\x$&");
+}
 
 /** At most `limit` bytes, and fewer if the cut would fall into a character of UTF-8. */
 export function headOf(bytes: Buffer, limit: number): Buffer {
@@ -11,23 +25,52 @@ export function headOf(bytes: Buffer, limit: number): Buffer {
   return bytes.subarray(0, isInside(end) ? limit : end);
 }
 
-/** Text as it is, anything else with \x escapes. */
+/** For a place that has room for several lines. */
 export function shown(bytes: Buffer, limit: number = SHOWN_BYTES): string {
-  const head = headOf(bytes, limit);
-  const text = NOT_TEXT.test(head.toString())
-    ? head
-        .toString("latin1")
-        .replace(/[^ -~]/g, (char) => `\\x${char.charCodeAt(0).toString(16).padStart(2, "0")}`)
-    : head.toString();
+  const text = headOf(bytes, limit)
+    .toString("latin1")
+    .replace(FALSE_ESCAPE, "\\x5c")
+    .replace(/[\x80-\xff]+/g, (run) => {
+      const decoded = fromBinary(run);
+      return toBinary(decoded) === run ? decoded : escaped(Buffer.from(run, "latin1"));
+    })
+    .replace(UNSEEN, (character) => escaped(Buffer.from(character)));
   return bytes.length > limit ? `${text}…` : text;
 }
 
-/** Undoes the \x escapes of printable UTF-8 in a quoted text. Both are binary strings. */
+export function shownLine(bytes: Buffer, limit: number = SHOWN_BYTES): string {
+  return shown(bytes, limit).replaceAll("\n", "\\x0a");
+}
+
+/** The bytes that a visitor means by a text as the page shows it. */
+export function bytesShown(text: string): Buffer {
+  const byte = (_: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
+  return Buffer.from(toBinary(text).replace(ESCAPE, byte), "latin1");
+}
+
+/** The pattern that matches exactly this shown text. */
+export function literal(text: string): string {
+  return text.replace(/\\(?!x[\da-fA-F]{2})|[*?[\]]/g, "\\$&");
+}
+
+/** A pattern for SCAN, as a binary string, in which each `\xNN` matches that byte. */
+export function globOf(pattern: string): string {
+  return toBinary(pattern).replace(/\\(?:x([\da-fA-F]{2})|.)/gs, (quoted, hex?: string) =>
+    hex === undefined ? quoted : `\\${String.fromCharCode(Number.parseInt(hex, 16))}`,
+  );
+}
+
+/** Undoes the \x escapes of visible UTF-8 in a quoted text. Both are binary strings. */
 export function withUtf8(quoted: string): string {
   return quoted.replace(/\\\\|(?:\\x[89a-f][0-9a-f])+/g, (escapes) => {
     if (escapes === "\\\\") return escapes;
-    const bytes = Buffer.from(escapes.replaceAll("\\x", ""), "hex");
-    // U+200D joins the parts of an emoji.
-    return /\ufffd|(?!\u200d)\p{C}/u.test(bytes.toString()) ? escapes : bytes.toString("latin1");
+    const bytes = bytesShown(escapes);
+    return toBinary(shown(bytes, bytes.length));
   });
+}
+
+/** A line of MONITOR, whose words the server has quoted. */
+export function shownQuoted(binary: string): string {
+  const head = fromBinary(withUtf8(binary));
+  return head.length > SHOWN_BYTES ? `${head.slice(0, SHOWN_BYTES).toWellFormed()}…` : head;
 }

@@ -2,7 +2,7 @@
 import type { Peers } from "../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
 import type { PendingPage, StreamGroup } from "./picture.ts";
-import { shown } from "./shown-text.ts";
+import { shownLine } from "./shown-text.ts";
 
 const PAGE = 100;
 const GROUPS_MAX = 500;
@@ -18,7 +18,7 @@ export async function streamGroups(
     .map(mapOf)
     .map((info) => ({
       id: bytesOf(info.get("name")).toString("base64"),
-      name: shown(bytesOf(info.get("name"))),
+      name: shownLine(bytesOf(info.get("name"))),
       consumers: numberOf(info.get("consumers")),
       pending: numberOf(info.get("pending")),
       lastDelivered: stringOf(info.get("last-delivered-id")),
@@ -39,7 +39,7 @@ export async function pendingPage(
     .map(itemsOf)
     .map(([id, consumer, idle, deliveries]) => ({
       id: stringOf(id),
-      consumer: shown(bytesOf(consumer)),
+      consumer: shownLine(bytesOf(consumer)),
       idleMs: numberOf(idle),
       deliveries: numberOf(deliveries),
     }));

@@ -105,7 +105,7 @@ describe("the console", needs("chromium"), () => {
     await page.getByText("(integer) 300").waitFor();
   });
 
-  test("JSON is indented, and a key is edited, expired and deleted", async (t) => {
+  test("JSON is indented on request, and a key is edited, expired and deleted", async (t) => {
     const writable = await startConsole(cluster.seeds[0]!.port, "--allow-writes");
     t.after(writable.stop);
     const store = cluster.primaryOf("doc").store!;
@@ -115,6 +115,8 @@ describe("the console", needs("chromium"), () => {
     await page.getByLabel("Pattern").fill("doc");
     await button(page, "Find").click();
     await button(page, "doc").click();
+    assert.equal(await page.locator(".value pre").textContent(), store.get("doc"));
+    await page.getByLabel("Indent JSON").check();
     assert.equal(
       await page.locator(".value pre").textContent(),
       '{\n  "id": 12345678901234567890,\n  "tags": [\n    "a,b"\n  ],\n  "none": {}\n}',
@@ -236,6 +238,24 @@ describe("the console", needs("chromium"), () => {
       .waitFor();
   });
 
+  test("chosen slots are moved", async (t) => {
+    const writable = await startConsole(cluster.seeds[0]!.port, "--allow-writes");
+    t.after(writable.stop);
+    const page = await visit(t, writable.url);
+    await button(page, "Move slots…").click();
+    await page.getByLabel("Slots to move").fill("3 to 5");
+    await button(page, "Plan").click();
+    await page.getByRole("alert").getByText("such as 0-99,7000").waitFor();
+    await page.getByLabel("Slots to move").fill("5060 - 5061, 7");
+    await page.getByLabel("New owner").selectOption("to cache-3");
+    await button(page, "Plan").click();
+    await page.getByText("--slots 5060-5061,7").waitFor();
+    await page.getByLabel("Confirmation").fill(`127.0.0.1:${cluster.seeds[0]!.port}`);
+    await button(page, "Start").click();
+    await page.getByText("by the default user").waitFor();
+    assert.equal(cluster.primaryOf("{bar}"), cluster.nodes[2]);
+  });
+
   test("a killed primary shows as a failover with its steps, although it was the seed", async (t) => {
     const page = await visit(t);
     await panel(page, "Nodes").waitFor();
@@ -249,12 +269,24 @@ describe("the console", needs("chromium"), () => {
     t.diagnostic(`on the page ${Math.round(performance.now() - killedMs)} ms after the kill`);
   });
 
+  test("a later plan names a live node, and its failover has only its own steps", async (t) => {
+    const page = await visit(t);
+    await button(page, "Promote cache-5").click();
+    const command = await page.getByText("npx zerohop cluster failover").textContent();
+    assert.doesNotMatch(command!, new RegExp(`:${cluster.seeds[0]!.port}\\b`));
+    await page.keyboard.press("Escape");
+    await cluster.failover(cluster.nodes[4]!);
+    const entry = page.getByRole("listitem").filter({ hasText: /cache-5 has taken over/ });
+    assert.doesNotMatch((await entry.textContent())!, /cache-1/);
+  });
+
   test("asks for the server's password, and stores it nowhere", async (t) => {
     const server = await startServer({ requirepass: "sé:cret" });
     const guarded = await startConsole(server.port);
     t.after(() => Promise.all([guarded.stop(), server.stop()]));
     const page = await visit(t, guarded.url);
     for (const [password, text] of [
+      ["", "The server needs a password."],
       ["wrong", "WRONGPASS"],
       ["sé:cret", "one server"],
     ]) {

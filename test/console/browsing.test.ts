@@ -95,7 +95,7 @@ TASKS.set(
       await open(key);
       await seek("THE-END");
       await button(page, "Show all").click();
-      await value.getByText('"last": "THE-END"').waitFor();
+      await value.getByText('"last":"THE-END"').waitFor();
       assert.doesNotMatch((await value.textContent())!, /\\x|\ufffd/);
       await button(page, "Remove").dblclick();
       await look(page, `remove-${key}`);

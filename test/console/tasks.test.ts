@@ -158,7 +158,7 @@ describe("daily tasks in the console", needs("chromium"), () => {
     const rows = page.locator(".value");
     await button(page, "films").click();
     await page.getByText("vector set, 120 elements").waitFor();
-    await rows.getByText(`"title": "${MARKUP}"`).waitFor();
+    await rows.getByText(`"title":"${MARKUP}"`).waitFor();
     await rows.first().getByText("[1, 0]").waitFor();
     await page.getByText("Dimensions").waitFor();
     await look(page, "vector-set");
@@ -174,7 +174,7 @@ describe("daily tasks in the console", needs("chromium"), () => {
     // The first edit is of an element without attributes.
     for (const year of [1959, 1960]) {
       await editFirstRow(page, `{"year":${year}}`);
-      await rows.getByText(`"year": ${year}`).or(page.getByRole("alert")).waitFor();
+      await rows.getByText(`"year":${year}`).or(page.getByRole("alert")).waitFor();
       assert.equal(call("VGETATTR films f101"), `{"year":${year}}`);
     }
     await removeRowWith(page, "f219");

@@ -22,7 +22,7 @@ import {
 import { unixMs } from "../../env/client-time.ts";
 import { counted, duration } from "../../tool/wording.ts";
 import type { Happening } from "../picture.ts";
-import { shown } from "../shown-text.ts";
+import { shownLine } from "../shown-text.ts";
 
 const ENTRIES_MAX = 60;
 /** Moves between two nodes with less than this between them are one entry. */
@@ -140,7 +140,7 @@ export class Chronicle {
     if (seconds === undefined) return;
     const command = itemsOf(words)
       .slice(0, 2)
-      .map((word) => shown(bytesOf(word), 40))
+      .map((word) => shownLine(bytesOf(word), 40))
       .join(" ");
     this.#entries.set(`slow ${node.info["run_id"]}`, {
       unixMs: 1000 * numberOf(seconds),
@@ -198,7 +198,9 @@ export class Chronicle {
 
 /** The events about the old primary and the election, since that primary was last seen well. */
 function stepsOf<Event extends { text: string }>(story: readonly Event[], oldId: string): Event[] {
-  const about = story.filter(({ text }) => text.includes(oldId) || text.includes("election"));
+  // As a witness of another node's failure, the old primary is not the subject.
+  const subject = new RegExp(`^(Node|The process of node|This node .* (of|from)) ${oldId}`);
+  const about = story.filter(({ text }) => subject.test(text) || text.includes("election"));
   const well = about.findLastIndex(({ text }) =>
     /reached again|is a replica of| is at /.test(text),
   );

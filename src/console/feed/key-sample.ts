@@ -7,10 +7,10 @@ import type { Peers } from "../../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../../client/reply-values.ts";
 import { tagOf } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
-import { describeKey, keyInfo, literal } from "../key-browser.ts";
+import { describeKey, keyInfo } from "../key-browser.ts";
 import { PREFIXES, prefixOf } from "../key-list.ts";
 import type { KeyInfo, KeyLine, Picture } from "../picture.ts";
-import { shown } from "../shown-text.ts";
+import { literal, shownLine } from "../shown-text.ts";
 
 const KEYS_PER_STEP = 200;
 const GROUPS_MAX = 2000;
@@ -119,16 +119,20 @@ export async function readHotKeys(peers: Peers, address: string): Promise<HotKey
   );
 }
 
+/** A long name is cut, so its pattern matches any end. */
+function keyLine(id: string, name: string): Pick<KeyLine, "id" | "name" | "pattern"> {
+  return { id, name, pattern: literal(name).replace(/…$/, "*") };
+}
+
 export function hotLines(keys: readonly (HotKey & { hue: number; node: string })[]): KeyLine[] {
   return keys
     .toSorted((a, b) => b.rate - a.rate)
     .slice(0, LINES)
     .map(({ key, hue, node, rate, isCalls, spanMs }) => ({
-      name: shown(key),
+      ...keyLine(key.toString("base64"), shownLine(key)),
       hue,
       what: `${node}, last ${duration(spanMs)}`,
       figure: `${isCalls ? amount(rate) : duration(rate / 1000)}/s`,
-      pattern: literal(key.toString()),
     }));
 }
 
@@ -162,12 +166,11 @@ export function keyLists(
   const biggest = all
     .sort((a, b) => b.bytes - a.bytes)
     .slice(0, LINES)
-    .map(({ name, hue, what, bytes }) => ({
-      name,
+    .map(({ id, name, hue, what, bytes }) => ({
+      ...keyLine(id, name),
       hue,
       what,
       figure: size(bytes),
-      pattern: literal(name),
     }));
   const total = sum(shards, ({ keys }) => keys);
   return {

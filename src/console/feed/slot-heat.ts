@@ -4,9 +4,8 @@ import type { Peers } from "../../client/peers.ts";
 import { SLOTS } from "../../limits.ts";
 import { type Loads, readLoads, slotFiller } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
-import { literal } from "../key-browser.ts";
 import { type Picture, SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
-import { shown } from "../shown-text.ts";
+import { literal, shownLine } from "../shown-text.ts";
 
 type By = keyof SlotPicture["heat"];
 type Filler = Awaited<ReturnType<typeof slotFiller>>;
@@ -62,8 +61,9 @@ function skewFinding(
       },
     ];
   }
-  const { kind, name } = filler;
-  const why = `The ${kind} ${shown(Buffer.from(name))} puts ${WORDED[by](column[slot]!)} into slot ${slot}. No move of slots can spread one ${kind}.`;
+  const { kind } = filler;
+  const name = shownLine(Buffer.from(filler.name));
+  const why = `The ${kind} ${name} puts ${WORDED[by](column[slot]!)} into slot ${slot}. No move of slots can spread one ${kind}.`;
   return [
     { level: "warning", what, why, pattern: kind === "tag" ? `*${literal(name)}*` : literal(name) },
   ];
@@ -127,7 +127,10 @@ export class SlotHeat {
       if (!filler?.name) continue;
       next.heat[by] = {
         cells,
-        peak: { slot, label: `${shown(Buffer.from(filler.name))}, ${WORDED[by](column[slot]!)}` },
+        peak: {
+          slot,
+          label: `${shownLine(Buffer.from(filler.name))}, ${WORDED[by](column[slot]!)}`,
+        },
       };
       if (filler.kind === "key") next.suspects.push(Buffer.from(filler.name));
     }

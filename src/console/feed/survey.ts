@@ -2,6 +2,7 @@
 import { normalAddress, parseAddress } from "../../client/addresses.ts";
 import { ReplyError } from "../../client/client-errors.ts";
 import {
+  isPrimary,
   isUp,
   type Member,
   mergeView,
@@ -15,6 +16,13 @@ import { fieldsOf, infoOf, itemsOf, pairsOf } from "../../client/reply-values.ts
 
 export function isCluster(view: View): boolean {
   return view.members.some(({ epoch }) => epoch >= 0);
+}
+
+/** The nodes whose keys are out of reach. */
+export function silentPrimaries(view: View): Member[] {
+  const hasKeys = (node: Member): boolean =>
+    isCluster(view) ? node.slots.length > 0 : isPrimary(node);
+  return view.members.filter((node) => !isUp(node) && hasKeys(node));
 }
 
 async function askPlain(

@@ -35,7 +35,7 @@ import { Chronicle, CLIENT_NAME } from "./chronicle.ts";
 import { hotLines, KeySample, keyLists, readHotKeys } from "./key-sample.ts";
 import { PaceMeter } from "./pace-meter.ts";
 import { SlotHeat, slotRanges } from "./slot-heat.ts";
-import { isCluster, survey } from "./survey.ts";
+import { isCluster, silentPrimaries, survey } from "./survey.ts";
 
 const ROUND_MS = 1000;
 /** The costlier questions come in one of this many rounds. */
@@ -215,6 +215,8 @@ export class Watcher {
     return {
       round: this.#round,
       name: this.#seed,
+      entrance: view.seed,
+      silent: silentPrimaries(view).map(({ name }) => name),
       kind: kindOf(view),
       isCluster: view.members.some(({ busPort }) => busPort > 0),
       nodes,

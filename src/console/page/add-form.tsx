@@ -1,6 +1,7 @@
 /** The inputs for a new key, or for one more field, element, member or entry of a key. */
 import { useState } from "preact/hooks";
-import { Button, Form } from "./parts.tsx";
+import { Form } from "./action.tsx";
+import { Button } from "./parts.tsx";
 
 /** For each type: what is added, and the labels of its name, if it has one, and of its value. */
 const PARTS: Readonly<Record<string, readonly [string, string | null, string]>> = {
@@ -19,23 +20,17 @@ export type Addition = { name: string; type: string; part: string; text: string 
 export function AddForm(props: { type: string | null; add(addition: Addition): Promise<unknown> }) {
   const [isOpen, setOpen] = useState(false);
   const [chosen, choose] = useState("string");
-  const [refusal, setRefusal] = useState("");
   const type = props.type ?? chosen;
   const [noun, partLabel, textLabel] = Object.hasOwn(PARTS, type) ? PARTS[type]! : [];
   if (props.type !== null && !noun) return null;
-  const show = (isShown: boolean): void => {
-    setOpen(isShown);
-    setRefusal("");
+  const send = async (field: (name: string) => string): Promise<void> => {
+    await props.add({ name: field("name"), type, part: field("part"), text: field("text") });
+    setOpen(false);
   };
-  const send = (field: (name: string) => string): Promise<void> =>
-    props.add({ name: field("name"), type, part: field("part"), text: field("text") }).then(
-      () => show(false),
-      ({ message }) => setRefusal(message),
-    );
   if (!isOpen) {
     return (
       <p class="ask">
-        <Button onClick={() => show(true)}>{`Add ${props.type === null ? "key" : noun}`}</Button>
+        <Button onClick={() => setOpen(true)}>{`Add ${props.type === null ? "key" : noun}`}</Button>
       </p>
     );
   }
@@ -60,8 +55,7 @@ export function AddForm(props: { type: string | null; add(addition: Addition): P
       <button type="submit" class="button">
         Add
       </button>
-      <Button onClick={() => show(false)}>Cancel</Button>
-      {refusal && <p role="alert">{refusal}</p>}
+      <Button onClick={() => setOpen(false)}>Cancel</Button>
     </Form>
   );
 }

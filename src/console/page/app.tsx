@@ -6,15 +6,16 @@ import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { counted } from "../../tool/wording.ts";
 import { type Denial, STATUS, TOKEN_CODE } from "../picture.ts";
+import { Form } from "./action.tsx";
 import { CommandTab } from "./command-tab.tsx";
+import { useDeletion } from "./deletion.tsx";
 import { IndexesTab } from "./indexes-tab.tsx";
 import { KeysTab } from "./keys-tab.tsx";
 import { LiveTab } from "./live-tab.tsx";
 import { Overview } from "./overview.tsx";
-import { Form } from "./parts.tsx";
 import { PlanDialog } from "./plan-dialog.tsx";
 import { logIn, post, type Seen } from "./requests.ts";
-import { useUrlState } from "./url-state.ts";
+import { go, useUrl } from "./url-state.ts";
 
 const TABS = ["Overview", "Keys", "Indexes", "Live", "Command"];
 const RETRY_MS = 750;
@@ -47,14 +48,17 @@ function usePicture() {
 }
 
 function useTheme(): () => void {
-  const [isDark, setDark] = useState(matchMedia("(prefers-color-scheme: dark)").matches);
+  const preferred = matchMedia("(prefers-color-scheme: dark)").matches ? "dark" : "light";
+  const isDark = (useUrl("theme") || preferred) === "dark";
   // Set while rendering, so that the slot map reads the new colours.
   document.documentElement.dataset["theme"] = isDark ? "dark" : "light";
-  return () => setDark(!isDark);
+  return () => go({ theme: isDark ? "light" : "dark" });
 }
 
 function Login({ reason, retry }: { reason: string; retry(): void }) {
+  const [isEmpty, setEmpty] = useState(false);
   const send = (field: (name: string) => string): void => {
+    setEmpty(field("password") === "");
     logIn(field("user"), field("password"));
     retry();
   };
@@ -72,6 +76,7 @@ function Login({ reason, retry }: { reason: string; retry(): void }) {
           Password <input name="password" type="password" autocomplete="current-password" />
         </label>
         {!reason.startsWith("NOAUTH") && <p role="alert">{reason}</p>}
+        {reason.startsWith("NOAUTH") && isEmpty && <p role="alert">The server needs a password.</p>}
         <button type="submit" class="button">
           Log in
         </button>
@@ -91,7 +96,7 @@ function TokenLogin({ reason, retry }: { reason: string; retry(): void }) {
         <h2>Enter the token</h2>
         <p class="soft">zerohop console has printed it in its terminal.</p>
         <label>
-          Token <input name="token" type="password" autocomplete="off" />
+          Token <input name="token" type="password" autocomplete="off" required />
         </label>
         {reason !== TOKEN_CODE && <p role="alert">{reason.slice(TOKEN_CODE.length + 1)}</p>}
         <button type="submit" class="button">
@@ -133,29 +138,14 @@ function Icon({ path, fill }: { path: string; fill: string }) {
   );
 }
 
-function useDatabase(): [number, (database: number) => void] {
-  const [text, setText] = useUrlState("db", "0");
-  return [/^\d{1,9}$/.test(text) ? Number(text) : 0, (database) => setText(String(database))];
-}
-
 function App() {
   const { seen, failure, retry } = usePicture();
   const switchTheme = useTheme();
-  const [named, setTab] = useUrlState("tab", "Overview");
+  const [named, db] = [useUrl("tab"), useUrl("db")];
   const tab = TABS.includes(named) ? named : "Overview";
-  const [pattern, setPattern] = useUrlState("pattern", "*");
+  const database = /^\d{1,9}$/.test(db) ? Number(db) : 0;
   const [plan, showPlan] = useState<readonly string[] | null>(null);
-  const [database, setDatabase] = useDatabase();
-  const showKeys = (wanted: string): void => {
-    setPattern(wanted);
-    setTab("Keys");
-  };
-  const [index, setIndex] = useUrlState("index", "");
-  const showIndex = (id: string): void => {
-    setIndex(id);
-    setTab("Indexes");
-  };
-  const panel = seen && { seen, showKeys, showIndex, showPlan };
+  const [deletion, deletionStatus] = useDeletion();
   const needsLogin =
     failure?.status === STATUS.login || (seen === null && failure?.message.includes("ACL rule"));
   const LoginForm = failure?.message.startsWith(TOKEN_CODE) ? TokenLogin : Login;
@@ -177,7 +167,7 @@ function App() {
               key={name}
               type="button"
               aria-current={name === tab}
-              onClick={() => setTab(name)}
+              onClick={() => go({ tab: name })}
             >
               {name}
             </button>
@@ -196,13 +186,12 @@ function App() {
           {failure.message} <span class="soft">Trying again…</span>
         </p>
       )}
-      {panel && tab === "Overview" && <Overview {...panel} />}
-      {panel && tab === "Keys" && (
-        <KeysTab {...panel} pattern={pattern} database={database} setDatabase={setDatabase} />
-      )}
-      {panel && tab === "Indexes" && <IndexesTab {...panel} wanted={index} />}
-      {seen && tab === "Live" && <LiveTab />}
+      {seen && tab === "Overview" && <Overview seen={seen} showPlan={showPlan} />}
+      {seen && tab === "Keys" && <KeysTab seen={seen} database={database} deletion={deletion} />}
+      {seen && tab === "Indexes" && <IndexesTab seen={seen} />}
+      {seen && tab === "Live" && <LiveTab seen={seen} />}
       {seen && <CommandTab seen={seen} database={database} isShown={tab === "Command"} />}
+      {deletionStatus}
       {seen && plan && <PlanDialog seen={seen} words={plan} close={() => showPlan(null)} />}
     </>
   );

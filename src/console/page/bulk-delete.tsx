@@ -1,107 +1,84 @@
-/** Deletes the keys that match a filter, after a count and a confirmation. */
+/** Counts the keys that match a filter, and asks whether to delete them. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { counted } from "../../tool/wording.ts";
-import { type Api, type KeyFilter, typeName } from "../picture.ts";
-import { Button, Form } from "./parts.tsx";
+import type { KeyFilter } from "../picture.ts";
+import { ActionButton, Form } from "./action.tsx";
+import { type Deletion, keysText } from "./deletion.tsx";
+import { Button } from "./parts.tsx";
 import { post, type Seen } from "./requests.ts";
 
-type State =
-  | { readonly phase: "closed" }
-  | { readonly phase: "counting" | "asking" | "deleting" | "done"; readonly count: number };
+type Count = { readonly keys: number; readonly isWhole: boolean };
 
 export function BulkDelete({
   seen,
   filter,
   isShown,
-  deleted,
+  deletion,
 }: {
   seen: Seen;
   filter: KeyFilter;
   /** False while the pattern in the box is not the filter's. */
   isShown: boolean;
-  deleted(): void;
+  deletion: Deletion;
 }) {
-  const [state, setState] = useState<State>({ phase: "closed" });
-  const [refusal, setRefusal] = useState("");
-  /** Raised to stop the requests that are under way. */
+  const [count, setCount] = useState<Count | null>(null);
+  /** Raised to stop the count that is under way. */
   const run = useRef(0);
   useEffect(() => () => void run.current++, []);
-  const walk = async (
-    phase: "counting" | "deleting",
-    step: (cursor: string) => Promise<Api["count"][1]>,
-  ): Promise<void> => {
-    const own = ++run.current;
-    const before = state;
-    let count = 0;
-    setRefusal("");
-    setState({ phase, count });
-    try {
-      for (let cursor: string | null = "0"; cursor !== null && own === run.current; ) {
-        const page: Api["count"][1] = await step(cursor);
-        count += page.count;
-        cursor = page.next;
-        if (own === run.current)
-          setState({ phase: cursor ? phase : phase === "counting" ? "asking" : "done", count });
-      }
-    } catch (error) {
-      setRefusal((error as Error).message);
-      setState(before);
-    }
-    if (phase === "deleting" && count > 0) deleted();
-  };
-  const count = () => walk("counting", (cursor) => post("count", { ...filter, cursor }));
-  const remove = (field: (name: string) => string) =>
-    walk("deleting", (cursor) =>
-      post("delete", { ...filter, cursor, confirmed: field("confirmed") }),
-    );
   const close = (): void => {
     run.current++;
-    setRefusal("");
-    setState({ phase: "closed" });
+    setCount(null);
   };
-  const keys =
-    state.phase === "closed"
-      ? ""
-      : counted(state.count, `${filter.type ? `${typeName(filter.type)} ` : ""}key`);
-  const text = {
-    closed: "",
-    counting: `Counting: ${keys} so far.`,
-    asking: `${keys} in database ${filter.database ?? 0} will be deleted: all that match ${filter.pattern}`,
-    deleting: `Deleting: ${keys} so far.`,
-    done: `Deleted ${keys}.`,
-  }[state.phase];
+  const startCount = async (): Promise<void> => {
+    const own = ++run.current;
+    try {
+      for (let keys = 0, cursor: string | null = "0"; cursor !== null && own === run.current; ) {
+        const page: { count: number; next: string | null } = await post("count", {
+          ...filter,
+          cursor,
+        });
+        keys += page.count;
+        cursor = page.next;
+        if (own === run.current) setCount({ keys, isWhole: cursor === null });
+      }
+    } catch (error) {
+      close();
+      throw error;
+    }
+  };
+  const remove = async (field: (name: string) => string): Promise<void> => {
+    await deletion.start(filter, field("confirmed"));
+    close();
+  };
   return (
-    <Form class="ask" onSend={remove}>
-      {state.phase === "closed" ? (
-        <Button onClick={count} disabled={!isShown}>
+    <>
+      <div class="ask" hidden={count !== null}>
+        <ActionButton action={startCount} disabled={!isShown || deletion.isRunning}>
           Delete matching keys…
-        </Button>
-      ) : (
-        <p class="whole" role="status">
-          {text}
-        </p>
+        </ActionButton>
+      </div>
+      {count !== null && (
+        <Form class="ask" onSend={remove}>
+          <p class="whole" role="status">
+            {count.isWhole
+              ? `${keysText(count.keys, filter)} in database ${filter.database ?? 0} will be deleted: all that match ${filter.pattern}`
+              : `Counting: ${keysText(count.keys, filter)} so far.`}
+          </p>
+          {count.isWhole && count.keys > 0 && (
+            <>
+              <input
+                name="confirmed"
+                aria-label="Confirmation"
+                placeholder={`Type ${seen.name} to confirm`}
+                autocomplete="off"
+              />
+              <button type="submit" class="button" disabled={!isShown}>
+                Delete them
+              </button>
+            </>
+          )}
+          <Button onClick={close}>Cancel</Button>
+        </Form>
       )}
-      {state.phase === "asking" && state.count > 0 && (
-        <>
-          <input
-            name="confirmed"
-            aria-label="Confirmation"
-            placeholder={`Type ${seen.name} to confirm`}
-            autocomplete="off"
-          />
-          <button type="submit" class="button" disabled={!isShown}>
-            Delete them
-          </button>
-        </>
-      )}
-      {state.phase !== "closed" && (
-        <Button onClick={close}>{state.phase === "done" ? "Close" : "Cancel"}</Button>
-      )}
-      {refusal && (
-        <p role="alert" class="whole">
-          {refusal}
-        </p>
-      )}
-    </Form>
+    </>
   );
 }

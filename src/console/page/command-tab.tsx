@@ -1,8 +1,9 @@
 /** One command, for one node or all primaries. The program decides what is allowed. */
 import { useState } from "preact/hooks";
 import { type Denial, STATUS } from "../picture.ts";
+import { Form } from "./action.tsx";
 import { CommandLine } from "./command-line.tsx";
-import { Card, Form } from "./parts.tsx";
+import { Card } from "./parts.tsx";
 import { post, type Seen } from "./requests.ts";
 
 const ANSWERS_MAX = 50;
@@ -20,7 +21,7 @@ export function CommandTab({
   const [answers, setAnswers] = useState<{ node: string; line: string; text: string }[]>([]);
   // In memory only: a line may hold a password.
   const [history, setHistory] = useState<readonly string[]>([]);
-  const [denial, setDenial] = useState<Denial | null>(null);
+  const [needsConfirmation, setNeedsConfirmation] = useState(false);
   const send = async (field: (name: string) => string): Promise<void> => {
     const line = field("line");
     setHistory((old) => [line, ...old.filter((other) => other !== line)].slice(0, HISTORY_MAX));
@@ -35,9 +36,10 @@ export function CommandTab({
         ...replies.map((reply) => ({ ...reply, line })),
         ...old.slice(0, ANSWERS_MAX),
       ]);
-      setDenial(null);
+      setNeedsConfirmation(false);
     } catch (error) {
-      setDenial(error as Denial);
+      setNeedsConfirmation((error as Denial).status === STATUS.confirm);
+      throw error;
     }
   };
   return (
@@ -57,14 +59,13 @@ export function CommandTab({
             ))}
           </select>
           <CommandLine history={history} isShown={isShown} />
-          {denial?.status === STATUS.confirm && (
+          {needsConfirmation && (
             <input name="confirmed" aria-label="Confirmation" autocomplete="off" />
           )}
           <button type="submit" class="button">
             Send
           </button>
         </Form>
-        {denial && <p role="alert">{denial.message}</p>}
         <div role="log">
           {answers.map(({ node, line, text }, i) => (
             <pre key={i} class="answer">

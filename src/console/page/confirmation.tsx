@@ -1,23 +1,24 @@
 /** A button whose action loses data. No single gesture both asks and confirms. */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { isRepeated, useAction } from "./action.tsx";
 
 type Props = {
   label: string;
   /** What a screen reader adds to the label. */
   subject?: string;
   class?: string;
-  onConfirm(): void;
+  onConfirm(): Promise<unknown>;
 };
 
 export function ConfirmedButton(props: Props) {
   const [isAsking, setAsking] = useState(false);
   const first = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => void (isAsking && first.current!.focus()), [isAsking]);
-  // The later clicks of a double click have a `detail` above 1.
-  const once = (run: () => void) => (event: MouseEvent) => event.detail <= 1 && run();
+  const { isRunning, refusal, run } = useAction();
+  const once = (step: () => void) => (click: MouseEvent) => isRepeated(click) || step();
   const confirm = (): void => {
     setAsking(false);
-    props.onConfirm();
+    void run(props.onConfirm);
   };
   const className = props.class ?? "button";
   const labelled = (text: string) => ({
@@ -30,6 +31,7 @@ export function ConfirmedButton(props: Props) {
         ref={first}
         type="button"
         class={className}
+        aria-busy={isRunning}
         onClick={once(() => setAsking(!isAsking))}
         onKeyDown={({ key }) => key === "Escape" && setAsking(false)}
         {...labelled(isAsking ? "Cancel" : props.label)}
@@ -42,6 +44,7 @@ export function ConfirmedButton(props: Props) {
           {...labelled(`${props.label} for good`)}
         />
       )}
+      {refusal}
     </>
   );
 }

@@ -2,9 +2,12 @@
 import { useState } from "preact/hooks";
 import { counted, size } from "../../tool/wording.ts";
 import type { IndexCard, Key } from "../picture.ts";
+import { Form } from "./action.tsx";
 import { type Choice, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
-import { Button, Card, Form, type Panel, Table } from "./parts.tsx";
-import { post, usePages } from "./requests.ts";
+import { opening, useOpenKey } from "./open-key.ts";
+import { Button, Card, DraftInput, Table, Unanswered } from "./parts.tsx";
+import { post, type Seen, usePages } from "./requests.ts";
+import { go, useUrl } from "./url-state.ts";
 import { ValueCard } from "./value-card.tsx";
 
 function Progress({ index: { name, progress } }: { index: IndexCard }) {
@@ -80,41 +83,54 @@ function Results({ index, query, ...choice }: Choice & { index: IndexCard; query
 
 function Query({ index, changes, ...choice }: Choice & { index: IndexCard; changes: number }) {
   // A query during a build is costly, so it waits until the visitor asks.
-  const [{ query, round }, ask] = useState({ query: "*", round: index.progress === null ? 1 : 0 });
-  const send = (field: (name: string) => string): void =>
-    ask({ query: field("query").trim() || "*", round: round + 1 });
+  const [round, setRound] = useState(index.progress === null ? 1 : 0);
+  const query = useUrl("query");
+  const send = (field: (name: string) => string): void => {
+    go({ query: field("query").trim() });
+    setRound(round + 1);
+  };
   return (
     <>
       <Definition index={index} choose={choice.choose} />
       <Form class="ask" onSend={send}>
-        <input
+        <DraftInput
           name="query"
-          aria-label="Query"
+          label="Query"
           placeholder="Words, @tag:{a}, @number:[1 9], or * for all"
-          spellcheck={false}
+          value={query}
         />
         <button type="submit" class="button">
           Search
         </button>
       </Form>
-      {round > 0 && <Results key={`${round} ${changes}`} {...choice} index={index} query={query} />}
+      {round > 0 && (
+        <Results
+          key={`${round} ${changes} ${query}`}
+          {...choice}
+          index={index}
+          query={query || "*"}
+        />
+      )}
     </>
   );
 }
 
-/** `wanted` is the id of an index. */
-export function IndexesTab({ seen, showIndex, wanted }: Panel & { wanted: string }) {
-  const [chosen, choose] = useState<Key | null>(null);
+export function showIndex(id: string): void {
+  go({ tab: "Indexes", index: id, query: "", ...opening("result", null) });
+}
+
+export function IndexesTab({ seen }: { seen: Seen }) {
+  const wanted = useUrl("index");
+  const open = useOpenKey("result", 0);
+  const { choose, chosen } = open;
   const [changes, setChanges] = useState(0);
   const main = useValueInView(chosen);
   const index = seen.indexes.find(({ id }) => id === wanted) ?? seen.indexes[0];
-  const changed = (key: Key | null): void => {
-    choose(key);
-    setChanges(changes + 1);
-  };
+  const changed = (): void => setChanges((old) => old + 1);
   return (
     <main class="browser" ref={main}>
       <Card title="Indexes" missing={seen.missing.indexes}>
+        <Unanswered seen={seen} what="indexes and documents" />
         {seen.indexes.map((each) => (
           <button
             key={`${each.node} ${each.id}`}
@@ -131,7 +147,7 @@ export function IndexesTab({ seen, showIndex, wanted }: Panel & { wanted: string
             <Progress index={each} />
           </button>
         ))}
-        {index === undefined && !seen.missing.indexes && (
+        {index === undefined && !seen.missing.indexes && seen.silent.length === 0 && (
           <p class="soft">There is no index. FT.CREATE makes one.</p>
         )}
       </Card>
@@ -147,7 +163,7 @@ export function IndexesTab({ seen, showIndex, wanted }: Panel & { wanted: string
           />
         )}
       </Card>
-      <ValueCard seen={seen} of={chosen} changed={changed} />
+      <ValueCard {...open} seen={seen} changed={changed} />
     </main>
   );
 }

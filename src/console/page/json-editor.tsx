@@ -1,6 +1,6 @@
 /** The forms that replace a value of a document, or add one to it. */
-import { useState } from "preact/hooks";
-import { Button, Form, useFocus } from "./parts.tsx";
+import { Form } from "./action.tsx";
+import { Button, useFocus } from "./parts.tsx";
 
 const ROWS_MAX = 20;
 
@@ -15,10 +15,11 @@ export function JsonEditor(props: {
 }) {
   const { text } = props;
   const area = useFocus<HTMLTextAreaElement>();
-  const [refusal, setRefusal] = useState("");
   const rows = Math.max(2, text.split("\n").length, Math.ceil(text.length / 80));
-  const send = (field: (name: string) => string): Promise<unknown> =>
-    props.save(field("text"), field("name")).catch(({ message }) => setRefusal(message));
+  const send = async (field: (name: string) => string): Promise<void> => {
+    await props.save(field("text"), field("name"));
+    props.close();
+  };
   return (
     <Form class="ask json-editor" onSend={send}>
       {props.hasName && <input name="name" aria-label="Member name" placeholder="Member name" />}
@@ -35,7 +36,6 @@ export function JsonEditor(props: {
         {props.verb}
       </button>
       <Button onClick={props.close}>Cancel</Button>
-      {refusal && <p role="alert">{refusal}</p>}
     </Form>
   );
 }

@@ -15,7 +15,7 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 const DEPTH_MAX = 32;
 
-function isJson(text: string): boolean {
+export function isJson(text: string): boolean {
   try {
     return typeof JSON.parse(text) === "object";
   } catch {

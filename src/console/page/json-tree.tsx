@@ -27,6 +27,8 @@ export type TreeMemory = {
 
 export type Tree = {
   readonly memory: TreeMemory;
+  /** Differs after each change. */
+  readonly version: unknown;
   load(steps: Steps, cursor: string): Promise<DocumentPage>;
   /** Null in a read-only console. */
   readonly change: ((change: DocumentChange) => Promise<unknown>) | null;
@@ -85,7 +87,7 @@ function KnownChildren({ tree, steps, of }: Parameters<typeof Children>[0]) {
 }
 
 function FetchedContent({ tree, steps }: Omit<Props, "value">) {
-  const { pages, error, more } = usePages((cursor) => tree.load(steps, cursor));
+  const { pages, error, more } = usePages((cursor) => tree.load(steps, cursor), null, tree.version);
   const children = pages.flatMap((page) => page.children);
   const [most, showMore] = useShown(tree, steps);
   useEffect(() => {
@@ -112,8 +114,8 @@ function summaryOf({ bytes, text, type }: JsonValue, children: readonly JsonChil
 
 /** A value's line, with the buttons and forms that change it. */
 function Line({ tree, steps, value, children }: Props & { children: ComponentChildren }) {
-  const [mode, setMode] = useState<"rest" | "edit" | "add">("rest");
-  const [refusal, setRefusal] = useState("");
+  // An edit goes on from the value that it began with, whatever is loaded meanwhile.
+  const [mode, setMode] = useState<"rest" | "add" | { old: string }>("rest");
   const { change } = tree;
   if (change === null) return <div class="line">{children}</div>;
   const path = pathText(steps);
@@ -129,8 +131,7 @@ function Line({ tree, steps, value, children }: Props & { children: ComponentChi
       {name}
     </button>
   );
-  const remove = (): void =>
-    void change({ kind: "remove", steps, old: old! }).catch(({ message }) => setRefusal(message));
+  const remove = (): Promise<unknown> => change({ kind: "remove", steps, old: old! });
   const add = (text: string, name: string): Promise<unknown> => {
     tree.memory.folds.set(path, true);
     return change({ kind: "insert", steps, name: value.type === "object" ? name : null, text });
@@ -141,7 +142,7 @@ function Line({ tree, steps, value, children }: Props & { children: ComponentChi
         {children}
         <span class={`tools ${steps.length === 0 ? "shown" : ""}`}>
           {old === null && <small>too large to edit {isContainer ? "as a whole" : "here"}</small>}
-          {old !== null && tool("Edit", () => setMode("edit"))}
+          {old !== null && tool("Edit", () => setMode({ old }))}
           {isContainer &&
             tool(value.type === "array" ? "Append" : "Add member", () => setMode("add"))}
           {old !== null && steps.length > 0 && (
@@ -149,14 +150,15 @@ function Line({ tree, steps, value, children }: Props & { children: ComponentChi
           )}
         </span>
       </div>
-      {refusal && <p role="alert">{refusal}</p>}
-      {mode === "edit" && (
+      {typeof mode === "object" && (
         <JsonEditor
           text={
-            isVector(value.type, childrenOf(old!)) ? old!.replaceAll(",", ", ") : indented(old!)
+            isVector(value.type, childrenOf(mode.old))
+              ? mode.old.replaceAll(",", ", ")
+              : indented(mode.old)
           }
           verb="Save"
-          save={(text) => change({ kind: "replace", steps, old: old!, text })}
+          save={(text) => change({ kind: "replace", steps, old: mode.old, text })}
           close={close}
         />
       )}
@@ -176,12 +178,11 @@ function Branch(props: Props) {
   const isLongString = type === "string" && text !== null && text.length > LINE_CHARACTERS_MAX;
   const folds = text === null || children.length > 0 || isLongString;
   const isShort = value.bytes <= OPEN_BYTES_MAX && !showsNumbers && !isLongString;
-  const [isOpen, setOpen] = useState(
-    tree.memory.folds.get(path) ?? (steps.length === 0 || isShort),
-  );
+  const [toggles, setToggles] = useState(0);
+  const isOpen = tree.memory.folds.get(path) ?? (steps.length === 0 || isShort);
   const toggle = (): void => {
     tree.memory.folds.set(path, !isOpen);
-    setOpen(!isOpen);
+    setToggles(toggles + 1);
   };
   const name = <code>{steps.at(-1) === "" ? '""' : (steps.at(-1) ?? "$")}</code>;
   const content = (): ComponentChildren => {

@@ -1,19 +1,20 @@
 /** Prefixes, keys and one value, each a page at a time. */
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { counted, grouped, sum } from "../../tool/wording.ts";
-import { type Key, type KeyFilter, TYPE_NAMES } from "../picture.ts";
+import { type KeyFilter, TYPE_NAMES } from "../picture.ts";
+import { Form } from "./action.tsx";
 import { AddForm, type Addition } from "./add-form.tsx";
 import { BulkDelete } from "./bulk-delete.tsx";
+import type { Deletion } from "./deletion.tsx";
 import { type Choice, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
-import { Button, Card, Form, type Panel, seenShare } from "./parts.tsx";
-import { post, usePages } from "./requests.ts";
-import { useUrlState } from "./url-state.ts";
+import { opening, useOpenKey } from "./open-key.ts";
+import { Button, Card, seenShare, Unanswered } from "./parts.tsx";
+import { post, type Seen, usePages } from "./requests.ts";
+import { go, useUrl } from "./url-state.ts";
 import { ValueCard } from "./value-card.tsx";
 
 /** A search goes on by itself until it has found this many keys. */
 const KEYS_WANTED = 100;
-/** The key with an empty name, in base64 that is not empty. */
-const EMPTY_ID = "=";
 /** "user:2" comes before "user:10". */
 const ORDER = new Intl.Collator("en", { numeric: true });
 
@@ -26,6 +27,7 @@ function KeyList({ filter, ...choice }: Choice & { filter: KeyFilter }) {
   const isWord = !/[*?[]/.test(filter.pattern);
   return (
     <>
+      <Unanswered seen={choice.seen} what="keys" />
       <p class="missing">
         {error ||
           (pages.length === 0
@@ -39,10 +41,8 @@ function KeyList({ filter, ...choice }: Choice & { filter: KeyFilter }) {
   );
 }
 
-type Databases = { database: number; setDatabase(database: number): void };
-
 /** A new `version` counts the keys again. */
-function DatabaseChoice({ database, setDatabase, version }: Databases & { version: number }) {
+function DatabaseChoice({ database, version }: { database: number; version: number }) {
   const [sizes, setSizes] = useState<readonly number[]>([]);
   useEffect(() => void post("databases", {}).then(setSizes, () => {}), [version]);
   if (sizes.length < 2) return null;
@@ -50,7 +50,7 @@ function DatabaseChoice({ database, setDatabase, version }: Databases & { versio
     <select
       aria-label="Database"
       value={database}
-      onChange={(event) => setDatabase(Number(event.currentTarget.value))}
+      onChange={(event) => go({ db: event.currentTarget.value, ...opening("key", null) })}
     >
       {sizes.map((keys, n) => (
         <option key={n} value={n}>
@@ -61,12 +61,12 @@ function DatabaseChoice({ database, setDatabase, version }: Databases & { versio
   );
 }
 
-function TypeChoice({ type, setType }: { type: string; setType(type: string): void }) {
+function TypeChoice({ type }: { type: string }) {
   return (
     <select
       aria-label="Kind of key"
       value={type}
-      onChange={(event) => setType(event.currentTarget.value)}
+      onChange={(event) => go({ type: event.currentTarget.value })}
     >
       {[["", "all types"], ...TYPE_NAMES].map(([value, name]) => (
         <option key={value} value={value}>
@@ -82,9 +82,13 @@ function Prefixes({
   database,
   searches,
   seen,
-  showKeys,
   pattern,
-}: Pick<Panel, "seen" | "showKeys"> & { database: number; searches: number; pattern: string }) {
+}: {
+  database: number;
+  searches: number;
+  seen: Seen;
+  pattern: string;
+}) {
   const sampled = { lines: seen.keys.prefixes, hint: seenShare(seen), next: null };
   const { error, pages } = usePages(
     async () => (database === 0 ? sampled : post("prefixes", { database })),
@@ -99,7 +103,7 @@ function Prefixes({
           type="button"
           class="prefix"
           aria-current={line.pattern === pattern}
-          onClick={() => showKeys(line.pattern)}
+          onClick={() => go({ pattern: line.pattern })}
         >
           <code class="cut">{line.name}</code>
           <small>{line.figure}</small>
@@ -109,50 +113,41 @@ function Prefixes({
   );
 }
 
-/** The open key, whose ID the URL keeps. Each choice gives a new object. */
-function useChosenKey(database: number): [Key | null, (key: Key | null) => void] {
-  const [id, setId] = useUrlState("key", "");
-  const [last, setLast] = useState<Key | null>(null);
-  const chosen = useMemo(
-    () => (id === "" ? null : { name: "", node: "", ...(last?.id === id && last), id, database }),
-    [database, id, last],
-  );
-  const choose = (key: Key | null): void => {
-    setLast(key);
-    setId(key === null ? "" : key.id || EMPTY_ID);
-  };
-  return [chosen, choose];
-}
-
 export function KeysTab({
   seen,
-  showKeys,
-  pattern,
   database,
-  setDatabase,
-}: Panel & Databases & { pattern: string }) {
-  const [type, setType] = useUrlState("type", "");
+  deletion,
+}: {
+  seen: Seen;
+  database: number;
+  deletion: Deletion;
+}) {
+  const [pattern, type] = [useUrl("pattern") || "*", useUrl("type")];
   const filter = { pattern, type, database };
   const listKey = `${database} ${type} ${pattern}`;
-  const [chosen, choose] = useChosenKey(database);
-  const [searches, setSearches] = useState(0);
+  const open = useOpenKey("key", database);
+  const { choose, chosen } = open;
+  const [changes, setChanges] = useState(0);
+  const searches = changes + deletion.ended;
+  const changed = (): void => setChanges((old) => old + 1);
+  const [endedBefore] = useState(deletion.ended);
+  // The open key may be among those that were deleted.
+  useEffect(() => void (deletion.ended > endedBefore && choose(null)), [deletion.ended]);
   /** The text in the box. Deleting waits until the list shows what it matches. */
   const [typed, setTyped] = useState(pattern);
   useEffect(() => setTyped(pattern), [pattern]);
   const search = (): void => {
-    showKeys(typed || "*");
-    setSearches(searches + 1);
+    go({ pattern: typed });
+    changed();
   };
-  const changed = (key: Key | null): void => {
-    choose(key);
-    setSearches(searches + 1);
+  const create = async (addition: Addition): Promise<void> => {
+    choose(await post("create", { ...addition, database }));
+    changed();
   };
-  const create = async (addition: Addition): Promise<void> =>
-    changed(await post("create", { ...addition, database }));
   const main = useValueInView(chosen);
   return (
     <main class="browser" ref={main}>
-      <Prefixes {...{ database, pattern, searches, seen, showKeys }} />
+      <Prefixes {...{ database, pattern, searches, seen }} />
       <Card title="Keys">
         <Form class="ask" onSend={search}>
           <input
@@ -167,15 +162,8 @@ export function KeysTab({
           </button>
         </Form>
         <p class="ask">
-          <DatabaseChoice
-            database={database}
-            version={sum(seen.nodes, ({ keys }) => keys)}
-            setDatabase={(wanted) => {
-              choose(null);
-              setDatabase(wanted);
-            }}
-          />
-          <TypeChoice type={type} setType={setType} />
+          <DatabaseChoice database={database} version={sum(seen.nodes, ({ keys }) => keys)} />
+          <TypeChoice type={type} />
         </p>
         {seen.mayWrite && (
           <div class="actions">
@@ -185,19 +173,19 @@ export function KeysTab({
               seen={seen}
               filter={filter}
               isShown={(typed || "*") === pattern}
-              deleted={() => changed(null)}
+              deletion={deletion}
             />
           </div>
         )}
         <KeyList
-          key={`${searches} ${listKey}`}
+          key={`${searches} ${listKey} ${seen.silent}`}
           seen={seen}
           filter={filter}
           chosen={chosen}
           choose={choose}
         />
       </Card>
-      <ValueCard seen={seen} of={chosen} changed={changed} />
+      <ValueCard {...open} seen={seen} changed={changed} />
     </main>
   );
 }

@@ -2,8 +2,9 @@
 import { useEffect, useState } from "preact/hooks";
 import { counted } from "../../tool/wording.ts";
 import type { LiveLine } from "../picture.ts";
-import { Button, Card, Form, timeOfDay, useChoice } from "./parts.tsx";
-import { post } from "./requests.ts";
+import { Form } from "./action.tsx";
+import { Button, Card, timeOfDay, Unanswered, useChoice } from "./parts.tsx";
+import { post, type Seen } from "./requests.ts";
 
 const LINES_MAX = 500;
 const POLL_MS = 500;
@@ -95,11 +96,12 @@ function LiveView({ isOfChannels }: { isOfChannels: boolean }) {
   );
 }
 
-export function LiveTab() {
+export function LiveTab({ seen }: { seen: Seen }) {
   const [kind, choice] = useChoice({ commands: "Commands", channels: "Channels" });
   return (
     <main class="terminal">
       <Card title="Live" hint={`the last ${LINES_MAX} lines`} tools={choice}>
+        {kind === "commands" && <Unanswered seen={seen} what="commands" />}
         <LiveView key={kind} isOfChannels={kind === "channels"} />
       </Card>
     </main>

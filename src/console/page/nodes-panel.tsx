@@ -75,7 +75,7 @@ export function NodesPanel({ seen, showPlan }: Panel) {
                     type="button"
                     class="promote"
                     aria-label={`Promote ${node.name}`}
-                    onClick={() => showPlan(["failover", seen.name, node.address])}
+                    onClick={() => showPlan(["failover", seen.entrance, node.address])}
                   >
                     Promote…
                   </button>

@@ -1,7 +1,10 @@
 /** The first tab. Each panel answers one question. */
 import { amount, counted, duration, grouped, size, sum } from "../../tool/wording.ts";
-import type { Happening, NodeCard, Running } from "../picture.ts";
+import type { Happening, Running } from "../picture.ts";
+import { ActionButton } from "./action.tsx";
+import { showIndex } from "./indexes-tab.tsx";
 import { NodesPanel } from "./nodes-panel.tsx";
+import { showKeys } from "./open-key.ts";
 import { PaceChart } from "./pace-chart.tsx";
 import {
   Button,
@@ -11,6 +14,7 @@ import {
   Table,
   timeOfDay,
   tint,
+  Unanswered,
   useChoice,
 } from "./parts.tsx";
 import { post } from "./requests.ts";
@@ -18,7 +22,7 @@ import { SlotsPanel } from "./slots-panel.tsx";
 
 const DAY_MS = 86_400_000;
 
-function Findings({ seen, showKeys, showIndex, showPlan }: Panel) {
+function Findings({ seen, showPlan }: Panel) {
   return (
     <ul class="card findings" aria-label="Findings">
       {seen.findings.map(({ level, what, why, mend, pattern, index }, i) => (
@@ -40,7 +44,9 @@ function Findings({ seen, showKeys, showIndex, showPlan }: Panel) {
   );
 }
 
-function Totals({ nodes, areCopies }: { nodes: readonly NodeCard[]; areCopies: boolean }) {
+function Totals({ seen }: Panel) {
+  const { nodes } = seen;
+  const areCopies = seen.scopes.length > 0;
   const primaries = nodes.filter(({ isPrimary, isUp }) => isPrimary && isUp);
   const total = (
     name: "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting",
@@ -78,7 +84,6 @@ function Totals({ nodes, areCopies }: { nodes: readonly NodeCard[]; areCopies: b
 }
 
 function Job({ title, step, progress, isStopping, isPaused }: Running) {
-  const complain = ({ message }: Error): void => alert(message);
   return (
     <div class="job">
       <p>
@@ -108,31 +113,33 @@ function Job({ title, step, progress, isStopping, isPaused }: Running) {
           </p>
         </>
       )}
-      <p class="buttons">
+      <div class="ask">
         {progress && (
-          <Button
-            disabled={isStopping}
-            onClick={() => void post("pause", { isPaused: !isPaused }).catch(complain)}
-          >
+          <ActionButton disabled={isStopping} action={() => post("pause", { isPaused: !isPaused })}>
             {isPaused ? "Resume" : "Pause"}
-          </Button>
+          </ActionButton>
         )}
-        <Button disabled={isStopping} onClick={() => void post("cancel", {}).catch(complain)}>
+        <ActionButton disabled={isStopping} action={() => post("cancel", {})}>
           {isStopping ? "Stopping…" : "Cancel"}
-        </Button>
-      </p>
+        </ActionButton>
+      </div>
     </div>
   );
 }
 
-function RunningNow({ seen: { running, moves, isCluster, name }, showPlan }: Panel) {
+function RunningNow({ seen: { running, moves, isCluster, entrance }, showPlan }: Panel) {
   const isIdle = running === null && moves.length === 0;
   return (
     <Card
       title="Running now"
       tools={
         isCluster &&
-        isIdle && <Button onClick={() => showPlan(["rebalance", name])}>Plan a rebalance</Button>
+        isIdle && (
+          <span>
+            <Button onClick={() => showPlan(["reshard", entrance])}>Move slots…</Button>{" "}
+            <Button onClick={() => showPlan(["rebalance", entrance])}>Plan a rebalance</Button>
+          </span>
+        )
       }
     >
       {running ? (
@@ -180,7 +187,7 @@ const KEY_HEADS = {
   lasting: { Prefix: "", Size: "wide", Keys: "n" },
 };
 
-function TopKeys({ seen, showKeys }: Panel) {
+function TopKeys({ seen }: Panel) {
   const [list, tools] = useChoice({
     biggest: "Biggest",
     hottest: "Hottest",
@@ -188,18 +195,18 @@ function TopKeys({ seen, showKeys }: Panel) {
     lasting: "No expiry",
   });
   const lines = seen.keys[list];
-  const isAsked = seen.nodes.some(({ isPrimary, isUp }) => isPrimary && isUp);
-  const none = isAsked ? "None found." : "Unknown: no primary answers.";
+  const isEmpty = lines.length === 0 && seen.silent.length === 0;
   const missing =
-    seen.missing[list === "hottest" ? list : "keys"] ?? (lines.length === 0 ? none : undefined);
+    seen.missing[list === "hottest" ? list : "keys"] ?? (isEmpty ? "None found." : undefined);
   const hint = list === "hottest" ? "" : seenShare(seen);
   return (
     <Card title="Keys" hint={hint} tools={tools} missing={missing}>
+      <Unanswered seen={seen} what="keys" />
       <Table class="keys" heads={KEY_HEADS[list]}>
-        {lines.map(({ name, hue, what, figure, pattern }) => (
+        {lines.map(({ id, name, hue, what, figure, pattern }) => (
           <tr key={name} style={tint(hue)}>
             <td class="fill">
-              <button type="button" class="name" onClick={() => showKeys(pattern)}>
+              <button type="button" class="name" onClick={() => showKeys(pattern, id)}>
                 <i class="hue" />
                 <code class="cut">{name}</code>
               </button>
@@ -260,7 +267,8 @@ export function Overview(panel: Panel) {
         </div>
       </div>
       <div class="column">
-        <Totals nodes={seen.nodes} areCopies={seen.scopes.length > 0} />
+        <Totals {...panel} />
+        <Unanswered seen={seen} what="figures" />
         {(seen.isCluster || seen.scopes.length > 0) && <RunningNow {...panel} />}
         <Card title="What happened" class="events" missing={seen.missing.events}>
           <ul>

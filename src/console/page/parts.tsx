@@ -7,8 +7,6 @@ const HUES = 8;
 
 export type Panel = {
   seen: Seen;
-  showKeys(pattern: string): void;
-  showIndex(id: string): void;
   showPlan(words: readonly string[]): void;
 };
 
@@ -94,21 +92,37 @@ export function Bar({ value, tick, most }: { value: number; tick: number; most: 
   );
 }
 
-/** Calls `onSend` with a reader of the form's fields. */
-export function Form(props: {
-  class: string;
-  onSend(field: (name: string) => string): unknown;
-  children: ComponentChildren;
+/** An input that starts again from `value` whenever that changes, as after Back. */
+export function DraftInput({
+  value,
+  ...rest
+}: {
+  name: string;
+  value: string;
+  label: string;
+  placeholder: string;
 }) {
-  const submit = (event: SubmitEvent): void => {
-    event.preventDefault();
-    const data = new FormData(event.target as HTMLFormElement);
-    props.onSend((name) => String(data.get(name) ?? ""));
-  };
+  const input = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    input.current!.value = value;
+  }, [value]);
   return (
-    <form class={props.class} onSubmit={submit}>
-      {props.children}
-    </form>
+    <input
+      ref={input}
+      name={rest.name}
+      aria-label={rest.label}
+      placeholder={rest.placeholder}
+      spellcheck={false}
+    />
+  );
+}
+
+/** Every view that asks several nodes has this. */
+export function Unanswered({ seen: { silent }, what }: { seen: Seen; what: string }) {
+  if (silent.length === 0) return null;
+  const [verb, owner] = silent.length === 1 ? ["does", "its"] : ["do", "their"];
+  return (
+    <p class="failure">{`${silent.join(", ")} ${verb} not answer, so ${owner} ${what} are missing here.`}</p>
   );
 }
 

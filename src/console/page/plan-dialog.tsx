@@ -2,7 +2,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { measured, type Plan } from "../../tool/cluster/plan.ts";
 import { grouped, size } from "../../tool/wording.ts";
-import { Bar, Button, Form, Table, tint, useChoice } from "./parts.tsx";
+import { Form } from "./action.tsx";
+import { Bar, Button, Table, tint, useChoice } from "./parts.tsx";
 import { post, type Seen } from "./requests.ts";
 
 function Details({
@@ -62,6 +63,32 @@ function Details({
   );
 }
 
+/** `chosen` gets the flags of `zerohop cluster reshard`. */
+function SlotChoice({ seen, chosen }: { seen: Seen; chosen(flags: string[]): void }) {
+  const send = (field: (name: string) => string): void => {
+    const slots = field("slots")
+      .replace(/\s*([,-])\s*/g, "$1")
+      .trim();
+    if (!/^\d[\d,-]*$/.test(slots)) throw new Error("Give slots and ranges, such as 0-99,7000.");
+    chosen(["--to", field("to"), "--slots", slots]);
+  };
+  return (
+    <Form class="ask" onSend={send}>
+      <input name="slots" aria-label="Slots to move" placeholder="Slots, such as 0-99,7000" />
+      <select name="to" aria-label="New owner">
+        {seen.nodes
+          .filter(({ isPrimary, isUp }) => isPrimary && isUp)
+          .map(({ address, name }) => (
+            <option key={address} value={address}>{`to ${name}`}</option>
+          ))}
+      </select>
+      <button type="submit" class="button">
+        Plan
+      </button>
+    </Form>
+  );
+}
+
 export function PlanDialog({
   seen,
   words,
@@ -84,9 +111,15 @@ export function PlanDialog({
     words[3],
   );
   const isRebalance = words[0] === "rebalance";
-  const line = (isRebalance ? [...words.slice(0, 2), "--by", by] : words).join(" ");
+  const [slotFlags, setSlotFlags] = useState<readonly string[]>([]);
+  const isReshard = words[0] === "reshard" && words.length === 2;
+  const lacksSlots = isReshard && slotFlags.length === 0;
+  const line = (isRebalance ? [...words.slice(0, 2), "--by", by] : [...words, ...slotFlags]).join(
+    " ",
+  );
   useEffect(() => dialog.current!.showModal(), []);
   useEffect(() => {
+    if (lacksSlots) return;
     let isCurrent = true;
     setPlan(null);
     setError("");
@@ -99,19 +132,17 @@ export function PlanDialog({
     };
   }, [line]);
   const start = (field: (name: string) => string) =>
-    post("run", { words: line.split(" "), confirmed: field("confirmed") }).then(
-      close,
-      ({ message }) => setError(message),
-    );
+    post("run", { words: line.split(" "), confirmed: field("confirmed") }).then(close);
   return (
     <dialog ref={dialog} onClose={close} aria-label="Plan">
       <div class="head">
-        <h2>{plan?.title ?? (error ? "No plan" : "Planning…")}</h2>
+        <h2>{plan?.title ?? (lacksSlots ? "Move slots" : error ? "No plan" : "Planning…")}</h2>
         {isRebalance && choice}
       </div>
       <p class="soft">Only a plan: nothing has changed.</p>
+      {isReshard && <SlotChoice seen={seen} chosen={setSlotFlags} />}
       {plan && <Details plan={plan} seen={seen} />}
-      <div>
+      <div hidden={lacksSlots}>
         <small>The same in a terminal</small>
         <pre class="sunk">npx zerohop cluster {line}</pre>
       </div>

@@ -28,29 +28,36 @@ export async function post<Name extends keyof Api>(
 
 type Loaded<Page> = { readonly of: unknown; readonly pages: Page[]; readonly error: string };
 
-/** Loads the first page at once, and each further one on `more`. Another `of` starts again. */
+/**
+ * Loads the first page at once, and each further one on `more`. Another `of` starts again. Another
+ * `version` loads as many pages again, and keeps the old ones in view until then.
+ */
 export function usePages<Page extends { next: string | null }>(
   load: (cursor: string) => Promise<Page>,
   of: unknown = null,
+  version: unknown = null,
 ) {
   const none = useMemo((): Loaded<Page> => ({ of, pages: [], error: "" }), [of]);
   const [last, setLoaded] = useState(none);
   const loaded = last.of === of ? last : none;
   const { error, pages } = loaded;
-  /** What the latest request goes on from. */
-  const asked = useRef<Loaded<Page> | null>(null);
-  const cursor = pages.length === 0 ? "0" : pages.at(-1)!.next;
-  const more = (): void => {
-    if (asked.current === loaded || cursor === null) return;
-    asked.current = loaded;
-    const end = (next: Omit<Loaded<Page>, "of">): void => {
-      if (asked.current === loaded) setLoaded({ of, ...next });
-    };
-    void load(cursor).then(
-      (page) => end({ pages: [...pages, page], error: "" }),
-      ({ message }) => end({ pages, error: message }),
-    );
+  /** The latest request, and what it goes on from. */
+  const asked = useRef<{ from: Loaded<Page> } | null>(null);
+  const request = async (kept: readonly Page[], count: number): Promise<void> => {
+    const own = { from: loaded };
+    asked.current = own;
+    const next = { of, pages: [...kept], error: "" };
+    try {
+      while (next.pages.length < count && next.pages.at(-1)?.next !== null)
+        next.pages.push(await load(next.pages.at(-1)?.next ?? "0"));
+    } catch (failure) {
+      next.error = (failure as Error).message;
+    }
+    if (asked.current === own) setLoaded(next);
   };
-  useEffect(more, [of]);
-  return { pages, error, more: pages.length > 0 && cursor !== null ? more : null };
+  const more = (): void => {
+    if (asked.current?.from !== loaded) void request(pages, pages.length + 1);
+  };
+  useEffect(() => void request([], Math.max(1, pages.length)), [of, version]);
+  return { pages, error, more: pages.length > 0 && pages.at(-1)!.next !== null ? more : null };
 }

@@ -65,6 +65,13 @@ function Flag({ slot, label, rows, columns }: Grid & { slot: number; label: stri
   );
 }
 
+/** Where little fits, an address is known by its port. */
+function rangeLabel(name: string, first: number, last: number): string {
+  if (last - first > SLOTS / 5) return `${name} · ${first}–${last}`;
+  if (last - first > SLOTS / 8) return name;
+  return last - first > SLOTS / 20 ? name.replace(/^.*(?=:\d+$)/, "…") : "";
+}
+
 export function SlotsPanel({ seen, slots }: Props) {
   const [by, tools] = useChoice<"keys" | "memory" | "calls">({
     keys: "Keys",
@@ -108,8 +115,7 @@ export function SlotsPanel({ seen, slots }: Props) {
                 class="cut"
                 style={{ ...tint(nodeOf(id)?.hue), width: percent(last + 1 - first, SLOTS) }}
               >
-                {last - first > SLOTS / 20 && (nodeOf(id)?.name ?? "nobody")}
-                {last - first > SLOTS / 5 && ` · ${first}–${last}`}
+                {rangeLabel(nodeOf(id)?.name ?? "nobody", first, last)}
               </small>
             ))}
           </div>

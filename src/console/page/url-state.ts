@@ -1,25 +1,31 @@
-/** State that the URL keeps, after its `#`. A browser sends that part to no server. */
+/** The visitor's place, which the URL keeps after its `#`. A browser sends that to no server. */
 import { useEffect, useState } from "preact/hooks";
 
 function parameters(): URLSearchParams {
   return new URLSearchParams(location.hash.slice(1));
 }
 
-/** The URL leaves out a value that equals `standard`. */
-export function useUrlState(name: string, standard: string): [string, (value: string) => void] {
-  const read = (): string => parameters().get(name) ?? standard;
-  const [value, setValue] = useState(read);
+/** One step of the browser's history. An empty value leaves the URL. */
+export function go(changes: Readonly<Record<string, string>>): void {
+  const all = parameters();
+  for (const [name, value] of Object.entries(changes)) {
+    if (value === "") all.delete(name);
+    else all.set(name, value);
+  }
+  if (`${all}` === `${parameters()}`) return;
+  history.pushState(null, "", all.size === 0 ? location.pathname : `#${all}`);
+  dispatchEvent(new PopStateEvent("popstate"));
+}
+
+/** The value of one parameter; empty if the URL lacks it. */
+export function useUrl(name: string): string {
+  const read = (): string => parameters().get(name) ?? "";
+  const [, setSeen] = useState(read);
   useEffect(() => {
-    const follow = (): void => setValue(read());
-    addEventListener("hashchange", follow);
-    return () => removeEventListener("hashchange", follow);
-  }, []);
-  const set = (wanted: string): void => {
-    const all = parameters();
-    if (wanted === standard) all.delete(name);
-    else all.set(name, wanted);
-    history.replaceState(null, "", all.size === 0 ? location.pathname : `#${all}`);
-    setValue(wanted);
-  };
-  return [value, set];
+    const follow = (): void => setSeen(read());
+    follow();
+    addEventListener("popstate", follow);
+    return () => removeEventListener("popstate", follow);
+  }, [name]);
+  return read();
 }

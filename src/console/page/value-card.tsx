@@ -1,23 +1,24 @@
 /** One key's value, a page at a time, and the changes that a console which may write offers. */
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { type Api, JSON_TYPE, type Key, type KeyChange, type Place } from "../picture.ts";
+import { Form } from "./action.tsx";
 import { AddForm } from "./add-form.tsx";
-import { ConfirmedButton } from "./confirmation.tsx";
-import { jsonValue } from "./json-text.ts";
+import { isJson, jsonValue } from "./json-text.ts";
 import { JsonTree, type Tree, type TreeMemory } from "./json-tree.tsx";
-import { Button, Card, Form, useFocus } from "./parts.tsx";
+import { KeyTools } from "./key-tools.tsx";
+import type { OpenKey } from "./open-key.ts";
+import { Button, Card, DraftInput } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
 import { SeriesDrawing } from "./series-chart.tsx";
 import { dateText } from "./series-text.ts";
+import { go, useUrl } from "./url-state.ts";
 import { ItemTest, StreamGroups } from "./value-extras.tsx";
 import { ValueRow } from "./value-row.tsx";
 
-/** `changed` gets the key to show from now on. */
-type Props = { seen: Seen; of: Key; changed(key: Key | null): void };
-type Change = (change: KeyChange) => void;
+/** `changed` is told of every write. */
+type Props = OpenKey & { seen: Seen; changed(): void };
+type Change = (change: KeyChange) => Promise<void>;
 type Page = Api["value"][1];
-/** Which rows the visitor wants. */
-type PageOptions = Pick<Api["value"][0], "order" | "sought">;
 
 /** A search goes on by itself until it has found this many rows. */
 const ROWS_WANTED = 100;
@@ -29,62 +30,15 @@ const ORDERS: Readonly<Record<string, readonly [string, string]>> = {
   zset: ["lowest score first", "highest score first"],
 };
 
-/** Empty if the name is shown cut or with escapes, or if an input would drop its line breaks. */
-function editableName(name: string, id: string): string {
-  const isExact = btoa(String.fromCharCode(...new TextEncoder().encode(name))) === id;
-  return isExact && !/[\r\n]/.test(name) ? name : "";
-}
-
-function Renaming(props: { change: Change; name: string; close(): void }) {
-  const input = useFocus<HTMLInputElement>();
-  return (
-    <Form class="ask" onSend={(field) => props.change({ kind: "rename", name: field("name") })}>
-      <input ref={input} name="name" aria-label="New name" defaultValue={props.name} required />
-      <button type="submit" class="button">
-        Rename
-      </button>
-      <Button onClick={props.close}>Cancel</Button>
-    </Form>
-  );
-}
-
-function KeyTools({ change, name, ttlMs }: { change: Change; name: string; ttlMs: number }) {
-  const [isRenaming, setRenaming] = useState(false);
-  if (isRenaming) return <Renaming change={change} name={name} close={() => setRenaming(false)} />;
-  return (
-    <Form class="ask" onSend={(field) => change({ kind: "expire", seconds: field("seconds") })}>
-      <input
-        name="seconds"
-        aria-label="Seconds to live"
-        placeholder="Seconds; empty for never"
-        defaultValue={ttlMs > 0 ? String(Math.ceil(ttlMs / 1000)) : ""}
-      />
-      <button type="submit" class="button">
-        Set expiry
-      </button>
-      <Button onClick={() => setRenaming(true)}>Rename…</Button>
-      <ConfirmedButton label="Delete" onConfirm={() => change({ kind: "delete" })} />
-    </Form>
-  );
-}
-
-function RowSearch({
-  first,
-  options,
-  setOptions,
-}: {
-  first: Page;
-  options: PageOptions;
-  setOptions(options: PageOptions): void;
-}) {
+function RowSearch({ first, options, setOptions }: Props & { first: Page }) {
   const orders = ORDERS[first.type];
   return (
     <Form class="ask" onSend={(field) => setOptions({ ...options, sought: field("sought") })}>
-      <input
+      <DraftInput
         name="sought"
-        aria-label="Search within the key"
+        label="Search within the key"
         placeholder="Text in a name or value"
-        defaultValue={options.sought}
+        value={options.sought}
       />
       <button type="submit" class="button">
         Search
@@ -120,13 +74,30 @@ function Facts({ facts }: { facts: readonly (readonly string[])[] }) {
 
 function Rows(props: { place: Place; pages: readonly Page[]; change: Change | null }) {
   const { pages, ...rest } = props;
+  const indents = useUrl("indent") !== "";
+  const hasJson = useMemo(
+    () =>
+      pages.some(({ rows }) => rows.flat().some((text) => isJson(text) || /^[[{].*…$/s.test(text))),
+    [pages],
+  );
   return (
     <>
+      {hasJson && (
+        <label class="switch">
+          <input
+            type="checkbox"
+            checked={indents}
+            onChange={() => go({ indent: indents ? "" : "1" })}
+          />
+          Indent JSON
+        </label>
+      )}
       {pages.flatMap(({ binaries, handles, notes, parts, rows, type }, n) =>
         rows.map((row, i) => (
           <ValueRow
-            key={`${n} ${i}`}
+            key={parts[i] ?? `${n} ${i}`}
             {...rest}
+            indents={indents}
             row={row}
             note={type === "TSDB-TYPE" ? dateText(Number(row[0])) : (notes?.[i] ?? "")}
             isEntry={type === "stream"}
@@ -140,23 +111,22 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
   );
 }
 
-function Value(
-  props: Props &
-    Pick<Tree, "memory"> & { options: PageOptions; setOptions(options: PageOptions): void },
-) {
-  const { changed, of, seen, options } = props;
+function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
+  const { changed, choose, chosen: of, seen, options } = props;
   const { database = 0, id, node } = of;
   const place = { database, id, node };
+  const [version, setVersion] = useState(0);
   const { pages, error, more } = usePages(
     (cursor) => post("value", { ...place, ...options, cursor }),
     options,
+    version,
   );
-  const [refusal, setRefusal] = useState("");
-  const send = async (what: KeyChange): Promise<void> => {
+  const change: Change = async (what) => {
     const renamed = await post("change", { ...place, ...what });
-    changed(what.kind === "delete" ? null : { ...of, ...renamed });
+    if (what.kind === "delete" || what.kind === "rename") choose(renamed);
+    else setVersion((old) => old + 1);
+    changed();
   };
-  const change: Change = (what) => void send(what).catch(({ message }) => setRefusal(message));
   // The tools stay while other rows are loaded, so that they keep the focus.
   const [first, setFirst] = useState<Page | null>(null);
   if (pages[0] !== undefined && pages[0] !== first) setFirst(pages[0]);
@@ -165,8 +135,9 @@ function Value(
   const isShownAtOnce = first?.type === "string" && Boolean(first.handles?.[0]);
   const tree: Tree = {
     memory: props.memory,
+    version,
     load: (steps, cursor) => post("document", { ...place, steps, cursor }),
-    change: seen.mayWrite ? send : null,
+    change: seen.mayWrite ? change : null,
   };
   const root = useMemo(
     () => (first?.type === JSON_TYPE ? (first.root ?? jsonValue(first.rows[0]![0]!)) : null),
@@ -181,15 +152,14 @@ function Value(
       </p>
       {seen.mayWrite && first && first.type !== "none" && (
         <>
-          <KeyTools change={change} name={editableName(first.name, id)} ttlMs={first.ttlMs} />
-          <AddForm type={first.type} add={(part) => send({ kind: "add", ...part })} />
+          <KeyTools change={change} id={id} page={first} />
+          <AddForm type={first.type} add={(part) => change({ kind: "add", ...part })} />
         </>
       )}
-      {refusal && <p role="alert">{refusal}</p>}
       {first?.facts && <Facts facts={first.facts} />}
       {first?.test && <ItemTest place={place} label={first.test} />}
       {first?.chart?.points[0] && <SeriesDrawing chart={first.chart} />}
-      {first?.type === "stream" && <StreamGroups place={place} />}
+      {first?.type === "stream" && <StreamGroups key={version} place={place} />}
       {first?.isReversed !== undefined && <RowSearch {...props} first={first} />}
       {root ? (
         <JsonTree tree={tree} root={root} />
@@ -204,23 +174,20 @@ function Value(
   );
 }
 
-/** The state that outlives a reload of the key. */
-function OpenKey({ loads, ...props }: Props & { loads: number }) {
-  const [options, setOptions] = useState<PageOptions>({ order: "usual", sought: "" });
-  const [memory] = useState((): TreeMemory => ({ folds: new Map(), shown: new Map() }));
-  return <Value key={loads} {...props} memory={memory} options={options} setOptions={setOptions} />;
-}
-
-/** Each new object in `of` loads the value again. */
-export function ValueCard({ of, ...rest }: Omit<Props, "of"> & { of: Key | null }) {
+/** Each new object in `chosen` loads the value again. */
+export function ValueCard({ chosen, ...rest }: Props) {
   const [counter] = useState({ loads: 0 });
   const [refreshes, setRefreshes] = useState(0);
-  const loads = useMemo(() => ++counter.loads, [of, refreshes]);
-  const refresh = of && <Button onClick={() => setRefreshes(refreshes + 1)}>Refresh</Button>;
+  const loads = useMemo(() => ++counter.loads, [chosen, refreshes]);
+  const memory = useMemo(
+    (): TreeMemory => ({ folds: new Map(), shown: new Map() }),
+    [chosen?.database, chosen?.id],
+  );
+  const refresh = chosen && <Button onClick={() => setRefreshes(refreshes + 1)}>Refresh</Button>;
   return (
     <Card title="Value" tools={refresh}>
-      {of ? (
-        <OpenKey key={`${of.database} ${of.id}`} {...rest} of={of} loads={loads} />
+      {chosen ? (
+        <Value key={loads} {...rest} chosen={chosen} memory={memory} />
       ) : (
         <p class="soft">Choose a key.</p>
       )}

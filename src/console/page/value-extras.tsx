@@ -2,15 +2,14 @@
 import { useEffect, useState } from "preact/hooks";
 import { counted, duration, grouped } from "../../tool/wording.ts";
 import type { Place, StreamGroup } from "../picture.ts";
-import { Button, Form, Table } from "./parts.tsx";
+import { Form } from "./action.tsx";
+import { Button, Table } from "./parts.tsx";
 import { post, usePages } from "./requests.ts";
 
 export function ItemTest({ place, label }: { place: Place; label: string }) {
   const [answer, setAnswer] = useState("");
-  const send = (field: (name: string) => string) =>
-    post("test", { ...place, item: field("item") }).then(setAnswer, ({ message }) =>
-      setAnswer(message),
-    );
+  const send = (field: (name: string) => string): Promise<void> =>
+    post("test", { ...place, item: field("item") }).then(setAnswer);
   return (
     <Form class="ask" onSend={send}>
       <input

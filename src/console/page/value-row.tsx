@@ -1,9 +1,10 @@
 /** One field, element, member or entry, or a page of a string. */
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Binary, KeyChange, Place, RowHandle } from "../picture.ts";
+import { ActionButton, Form } from "./action.tsx";
 import { ConfirmedButton } from "./confirmation.tsx";
 import { indented } from "./json-text.ts";
-import { Button, Form, useFocus } from "./parts.tsx";
+import { Button, useFocus } from "./parts.tsx";
 import { post } from "./requests.ts";
 import { BinaryValue } from "./vector-value.tsx";
 
@@ -12,24 +13,38 @@ type Content = { readonly row: readonly string[]; readonly part: string | null }
 
 type Props = { readonly note: string } & Content & {
     place: Place;
-    /** Of a stream: its second text has a line for each field. */
+    /** Of a stream: fields and values follow its ID. */
     isEntry: boolean;
+    indents: boolean;
     binary: Binary | null;
     handle: RowHandle | null;
     /** Null if the console is read-only. */
-    change: ((change: KeyChange) => void) | null;
+    change: ((change: KeyChange) => Promise<void>) | null;
   };
 
-function Editor(props: { old: string; save(text: string): void; close(): void }) {
+/** The text itself, without the escapes that show its invisible characters. */
+function textOf(shown: string): string {
+  return shown.replace(/(?:\\x[\da-f]{2})+/g, (run) =>
+    decodeURIComponent(run.replaceAll("\\x", "%")),
+  );
+}
+
+function Editor(props: Content & Pick<Props, "change"> & { close(): void }) {
   const area = useFocus<HTMLTextAreaElement>();
+  const old = textOf(props.row.at(-1)!);
+  const save = async (field: (name: string) => string): Promise<void> => {
+    await props.change!({ kind: "edit", part: props.part!, old, text: field("text") });
+    props.close();
+  };
   return (
-    <Form class="ask" onSend={(field) => props.save(field("text"))}>
+    <Form class="ask" onSend={save}>
+      {props.row.length > 1 && <pre class="whole">{props.row[0]}</pre>}
       <textarea
         ref={area}
         name="text"
         aria-label="New value"
         rows={6}
-        defaultValue={props.old}
+        defaultValue={old}
         onKeyDown={({ key }) => key === "Escape" && props.close()}
       />
       <button type="submit" class="button">
@@ -40,48 +55,48 @@ function Editor(props: { old: string; save(text: string): void; close(): void })
   );
 }
 
-function indentedFields(lines: string): string {
-  return lines.replace(/^(.*?: )([[{].*)$/gm, (_, name, value) => name + indented(value));
-}
-
-export function ValueRow({ binary, change, handle, isEntry, note, place, ...first }: Props) {
-  const [whole, setWhole] = useState<Content | null>(null);
-  const [refusal, setRefusal] = useState("");
-  const [mode, setMode] = useState<"shown" | "editing" | "edited">("shown");
+export function ValueRow({
+  binary,
+  change,
+  handle,
+  indents,
+  isEntry,
+  note,
+  place,
+  ...first
+}: Props) {
+  const [fetched, setFetched] = useState<{ of: Content["row"]; whole: Content } | null>(null);
+  const whole = fetched?.of === first.row ? fetched.whole : null;
+  // An edit goes on from the row that it began with, whatever is loaded meanwhile.
+  const [mode, setMode] = useState<"shown" | Content | "edited">("shown");
   const box = useRef<HTMLDivElement>(null);
   // The button that had the focus is gone.
   useLayoutEffect(() => {
-    if (mode === "edited" || (mode === "shown" && whole !== null))
+    if (mode === "edited" || (mode === "shown" && fetched !== null))
       box.current!.focus({ preventScroll: true });
-  }, [mode, whole]);
+  }, [mode, fetched]);
+  if (typeof mode === "object")
+    return <Editor {...mode} change={change} close={() => setMode("edited")} />;
   const { part, row } = whole ?? first;
-  const old = row.at(-1)!;
-  if (mode === "editing") {
-    const save = (text: string): void => change!({ kind: "edit", part: part!, old, text });
-    return <Editor old={old} save={save} close={() => setMode("edited")} />;
-  }
-  const showAll = (): void =>
-    void post("row", { ...place, reference: handle!.reference }).then(setWhole, ({ message }) =>
-      setRefusal(message),
-    );
+  const showAll = async (): Promise<void> =>
+    setFetched({
+      of: first.row,
+      whole: await post("row", { ...place, reference: handle!.reference }),
+    });
+  const cells = row.map((text, j) =>
+    binary !== null && j === row.length - 1 ? (
+      <BinaryValue key={j} name={j > 0 ? row[0]! : "the value"} binary={binary} escaped={text} />
+    ) : (
+      <pre key={j}>{indents ? indented(text) : text}</pre>
+    ),
+  );
   return (
     <div class="value" ref={box} tabIndex={-1}>
-      {row.map((text, j) =>
-        binary !== null && j === row.length - 1 ? (
-          <BinaryValue
-            key={j}
-            name={j > 0 ? row[0]! : "the value"}
-            binary={binary}
-            escaped={text}
-          />
-        ) : (
-          <pre key={j}>{isEntry && j > 0 ? indentedFields(text) : indented(text)}</pre>
-        ),
-      )}
+      {isEntry ? cells[0] : cells}
+      {isEntry && <div class="entry">{cells.slice(1)}</div>}
       {note && <small class="soft">{note}</small>}
-      {refusal && <p role="alert">{refusal}</p>}
-      {handle?.isCut && whole === null && <Button onClick={showAll}>Show all</Button>}
-      {change && part !== null && <Button onClick={() => setMode("editing")}>Edit</Button>}
+      {handle?.isCut && whole === null && <ActionButton action={showAll}>Show all</ActionButton>}
+      {change && part !== null && <Button onClick={() => setMode({ part, row })}>Edit</Button>}
       {change && handle?.isRemovable && (
         <ConfirmedButton
           label="Remove"

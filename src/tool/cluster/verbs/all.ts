@@ -48,7 +48,8 @@ export const FILE_VERBS: ReadonlyMap<string, Verb<FileContext>> = new Map<
 export const HELP = `Start one here:
   zerohop cluster [--primaries 3] [--replicas 1] [--port 7001] [--dir PATH] [--NAME VALUE ...]
   With --min-sync-replicas 1 a failover loses no write; each primary then gets 2 replicas.
-  With --bind ADDRESS or --admin-port PORT (counting up), each node is a process of its own.
+  With --admin-port PORT (counting up), or --bind with another address than 127.0.0.1,
+  each node is a process of its own.
 
 Look after one. ADDRESS is any node of it, NODE a name, an address or the beginning of an id:
   check      ADDRESS              what is wrong, why, and which command mends it

@@ -1,0 +1,72 @@
+/** The changes to a key as a whole: its expiry, its name, and its deletion. */
+import { useMemo, useState } from "preact/hooks";
+import type { Api, KeyChange } from "../picture.ts";
+import { Form } from "./action.tsx";
+import { ConfirmedButton } from "./confirmation.tsx";
+import { Button, useFocus } from "./parts.tsx";
+
+type Change = (change: KeyChange) => Promise<void>;
+
+/** Empty if the name is shown cut or with escapes. */
+function editableName(name: string, id: string): string {
+  return btoa(String.fromCharCode(...new TextEncoder().encode(name))) === id ? name : "";
+}
+
+function Renaming(props: { change: Change; name: string; close(): void }) {
+  const input = useFocus<HTMLInputElement>();
+  return (
+    <Form class="ask" onSend={(field) => props.change({ kind: "rename", name: field("name") })}>
+      <input ref={input} name="name" aria-label="New name" defaultValue={props.name} required />
+      <button type="submit" class="button">
+        Rename
+      </button>
+      <Button onClick={props.close}>Cancel</Button>
+    </Form>
+  );
+}
+
+/** The box for the expiry counts down until the visitor turns to it. */
+export function KeyTools({
+  change,
+  id,
+  page,
+}: {
+  change: Change;
+  id: string;
+  page: Api["value"][1];
+}) {
+  const [isRenaming, setRenaming] = useState(false);
+  const [typed, setTyped] = useState<string | null>(null);
+  const expiryMs = useMemo(() => performance.now() + page.ttlMs, [page]);
+  const secondsLeft = Math.max(1, Math.ceil((expiryMs - performance.now()) / 1000));
+  const seconds = typed ?? (page.ttlMs > 0 ? String(secondsLeft) : "");
+  const expire = async (field: (name: string) => string): Promise<void> => {
+    await change({ kind: "expire", seconds: field("seconds") });
+    setTyped(null);
+  };
+  if (isRenaming)
+    return (
+      <Renaming
+        change={change}
+        name={editableName(page.name, id)}
+        close={() => setRenaming(false)}
+      />
+    );
+  return (
+    <Form class="ask" onSend={expire}>
+      <input
+        name="seconds"
+        aria-label="Seconds to live"
+        placeholder="Seconds; empty for never"
+        value={seconds}
+        onPointerDown={() => setTyped(seconds)}
+        onInput={(event) => setTyped(event.currentTarget.value)}
+      />
+      <button type="submit" class="button">
+        Set expiry
+      </button>
+      <Button onClick={() => setRenaming(true)}>Rename…</Button>
+      <ConfirmedButton label="Delete" onConfirm={() => change({ kind: "delete" })} />
+    </Form>
+  );
+}
