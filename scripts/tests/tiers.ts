@@ -40,7 +40,8 @@ const MAIN: readonly string[] = [
   ...["lua/scripts", "differential/protocol", "differential/array", "differential/vector-set"],
   ...["search/small-answers", "clients/search", "probabilistic/properties"],
   ...["values/values-by-paths", "values/json-pieces"],
-  ...["testing/kit", "folder/life", "deploy/command-lines"],
+  ...["testing/kit", "testing/try-faults", "testing/try-races", "testing/run-queues"],
+  ...["folder/life", "deploy/command-lines"],
 ].map((name) => `test/${name}.`);
 
 /** The full run takes these in their long forms, which have cases of their own. */

@@ -233,7 +233,7 @@ export interface TryRacesOptions {
   readonly maxRuns?: number | undefined;
   /** How long a step waits for an actor that awaits something else; 100 by default. */
   readonly waitMs?: number | undefined;
-  /** A run that takes longer hangs; 3,000 by default. */
+  /** A run hangs if its actors only wait or poll for so long; 3,000 by default. */
   readonly timeoutMs?: number | undefined;
   /** Tries only the order that a failure has printed. */
   readonly only?: string | undefined;

@@ -142,6 +142,12 @@ test("reports an actor that fails or hangs, and refuses what makes no sense", as
     await assert.rejects(run(actors), TypeError);
   for (const options of [{ maxRuns: 0 }, { expire: 1 }, { only: "GET" }, { expires: true }])
     await assert.rejects(run([() => {}], options), /Type|Range/);
+  let polls = true;
+  const poll = async () => {
+    while (polls) await a.get("k");
+  };
+  await assert.rejects(run([poll], { timeoutMs: 200 }), /hangs for 200 ms/);
+  polls = false;
   await assert.rejects(run([() => a.blpop("k", 0)], { timeoutMs: 500 }), /hangs for 500 ms/);
 });
 

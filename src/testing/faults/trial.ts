@@ -117,25 +117,35 @@ export class Trial implements RunningTrial {
     this.#runBeganMs = realTime.nowMs();
   }
 
-  /** Calls the test's code, and resolves with null if it succeeds in time. */
-  async attempt(code: () => unknown): Promise<Failure | null> {
+  /**
+   * Calls the test's code, and resolves with null if it succeeds in time.
+   * The code may call `renew` to start its time again.
+   */
+  async attempt(code: (renew: () => void) => unknown): Promise<Failure | null> {
     let cancel = (): void => {};
+    let renew = (): void => {};
     const hang = new Promise<Failure>((resolve) => {
-      cancel = realTime.hold(this.#timeoutMs, () => {
-        const isFake = hasFakeTimers(this.subject.site.sandbox!);
-        const hint = isFake ? " (timers are fake, and clients need real ones to reconnect)" : "";
-        resolve({ cause: new Error(`it hangs for ${this.#timeoutMs} ms${hint}`), hangs: true });
-      });
+      renew = () => {
+        cancel();
+        cancel = realTime.hold(this.#timeoutMs, () => resolve(this.#hang()));
+      };
     });
+    renew();
     const failure = await Promise.race([
       hang,
-      (async () => code())().then(
+      (async () => code(renew))().then(
         () => null,
         (cause: unknown) => ({ cause, hangs: false }),
       ),
     ]);
     cancel();
     return failure;
+  }
+
+  #hang(): Failure {
+    const isFake = hasFakeTimers(this.subject.site.sandbox!);
+    const hint = isFake ? " (timers are fake, and clients need real ones to reconnect)" : "";
+    return { cause: new Error(`it hangs for ${this.#timeoutMs} ms${hint}`), hangs: true };
   }
 
   /**

@@ -37,7 +37,7 @@ export type Option = { readonly label: string; readonly interruptions: number };
 export type Choice = { readonly taken: Option; readonly options: readonly Option[] };
 
 /** A batch's commands are known only after it has run, so its line of the story is a function. */
-type Step = Option & { take(): (() => string) | null };
+type Step = Option & { readonly isIdle?: true; take(): (() => string) | null };
 
 type Connection = {
   readonly label: string;
@@ -76,7 +76,7 @@ function timeToLive({ db, key, runner }: UsedKey): number {
 
 /** `continues` means that no other step follows from the last one. */
 function withWait(steps: readonly Step[], continues: boolean): Step[] {
-  const wait = { label: WAIT, interruptions: continues ? 0 : 1, take: () => null };
+  const wait: Step = { label: WAIT, isIdle: true, interruptions: continues ? 0 : 1, take: () => null };
   if (!continues) return [...steps, wait];
   return [wait, ...steps.map((step) => ({ ...step, interruptions: 1 }))];
 }
@@ -118,16 +118,20 @@ export class Race {
     return this.#connections.length > 0;
   }
 
-  /** Takes the steps of `order`, and then interrupts no more. Resolves with the actors' results. */
-  async run(order: readonly string[]): Promise<unknown[]> {
+  /**
+   * Takes the steps of `order`, and then interrupts no more. Resolves with the actors' results.
+   * `progressed` is called at each step other than a wait or a poll.
+   */
+  async run(order: readonly string[], progressed: () => void): Promise<unknown[]> {
     this.#trial.batching = "hold";
     while (!this.#isStopped && this.#running + this.#unstarted.size > 0) {
       const wanted = this.followsOrder ? order[this.choices.length] : undefined;
       const steps = await this.#awaitSteps(wanted);
-      if (this.#isStopped || steps.length === 0) break;
+      if (this.#isStopped || this.#trial.isOver || steps.length === 0) break;
       const step = steps.find(({ label }) => label === wanted) ?? steps[0]!;
       if (wanted !== undefined && wanted !== step.label) this.followsOrder = false;
       this.choices.push({ taken: step, options: steps });
+      if (!step.isIdle) progressed();
       const line = step.take();
       if (line !== null) this.#story.push(line);
     }
@@ -251,7 +255,7 @@ export class Race {
       ...[...this.#unstarted].map((index) => this.#startStep(index, toSwitch)),
     ];
     for (const each of ready.filter(isPolling))
-      steps.push(this.#batchStep(each, steps.length === 0 ? 0 : 1, changes));
+      steps.push({ ...this.#batchStep(each, steps.length === 0 ? 0 : 1, changes), isIdle: true });
     if (ready.length > 0) steps.push(...this.#expirySteps());
     return steps.sort((a, b) => a.interruptions - b.interruptions);
   }

@@ -111,11 +111,11 @@ async function runRace(
   beforeEach: () => unknown = () => {},
 ): Promise<Race> {
   await trial.reset();
-  const unprepared = await trial.attempt(beforeEach);
+  const unprepared = await trial.attempt(() => beforeEach());
   if (unprepared !== null) throw failureOf("beforeEach fails", unprepared);
   await trial.settle(0);
   let results: unknown[] = [];
-  const failed = await trial.attempt(async () => (results = await race.run(order)));
+  const failed = await trial.attempt(async (renew) => (results = await race.run(order, renew)));
   race.stop();
   if (failed?.hangs === false) await trial.attempt(() => race.ended());
   await trial.settle(0);
