@@ -7,7 +7,15 @@ import { wholePackage } from "../support/build.ts";
 import { repositoryRoot } from "../support/environment.ts";
 import { MODULES, Project } from "./project.ts";
 
-const PAGES = ["test-with-it", "faults", "races", "queues", "replace-mocks", "without-a-socket"];
+const PAGES = [
+  "test-with-it",
+  "faults",
+  "races",
+  "queues",
+  "process-tree",
+  "replace-mocks",
+  "without-a-socket",
+];
 const FLAGS = "--noEmit --strict --skipLibCheck --types node --module nodenext --target es2023";
 
 const project = new Project();

@@ -76,7 +76,12 @@ function timeToLive({ db, key, runner }: UsedKey): number {
 
 /** `continues` means that no other step follows from the last one. */
 function withWait(steps: readonly Step[], continues: boolean): Step[] {
-  const wait: Step = { label: WAIT, isIdle: true, interruptions: continues ? 0 : 1, take: () => null };
+  const wait: Step = {
+    label: WAIT,
+    isIdle: true,
+    interruptions: continues ? 0 : 1,
+    take: () => null,
+  };
   if (!continues) return [...steps, wait];
   return [wait, ...steps.map((step) => ({ ...step, interruptions: 1 }))];
 }
