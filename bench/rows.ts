@@ -29,6 +29,7 @@ import { sweep } from "./rows/sweep.ts";
 import { timeSeries } from "./rows/time-series.ts";
 import { vectorSets } from "./rows/vector-sets.ts";
 import { vectors } from "./rows/vectors.ts";
+import { width } from "./rows/width.ts";
 
 export const ROWS: readonly Row[] = [
   application,
@@ -36,6 +37,7 @@ export const ROWS: readonly Row[] = [
   commands,
   saturated,
   sweep,
+  width,
   json,
   search,
   spanning,
