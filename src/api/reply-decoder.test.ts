@@ -65,12 +65,16 @@ function decodeAll(pieces: readonly Buffer[], asBuffers: boolean): unknown[] {
   const splitter = new ReplySplitter();
   const decoder = new ReplyDecoder((text) => new Error(text));
   const values: unknown[] = [];
+  // Like a socket's, this buffer is used for every read.
+  const input = Buffer.alloc(pieces.reduce((most, { length }) => Math.max(most, length), 0));
   for (const piece of pieces) {
-    splitter.push(piece);
+    splitter.push(input.subarray(0, piece.copy(input)));
     while (splitter.next()) {
       values.push(decoder.open(splitter.bytes, splitter.start).value(asBuffers));
       assert.equal(decoder.at, splitter.end);
     }
+    splitter.release(input);
+    input.fill(0, 0, piece.length);
   }
   return values;
 }

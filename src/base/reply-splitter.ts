@@ -1,6 +1,6 @@
 /**
  * Cuts bytes that come in pieces into whole replies. It reads each element once and copies each
- * byte at most three times, however the pieces are cut. A reply within one piece is not copied.
+ * byte at most four times, however the pieces are cut. A reply within one piece is not copied.
  */
 import { ATTRIBUTES, ElementReader, NO_REPLY } from "./element-reader.ts";
 
@@ -9,7 +9,7 @@ const LF = 10;
 const LINE_END: number = Number.POSITIVE_INFINITY;
 
 export class ReplySplitter {
-  /** Where the reply is, after `next` has returned true. Those bytes never change. */
+  /** Where the reply is, after `next` has returned true. It may be within a piece. */
   bytes: Buffer = NO_REPLY;
   start = 0;
   end = 0;
@@ -24,7 +24,7 @@ export class ReplySplitter {
   private size = 0;
   private wanted = 1;
 
-  /** Keeps `piece`, whose bytes must not change. */
+  /** Keeps `piece`, whose bytes must not change before `release`. */
   push(piece: Buffer): void {
     this.pieces.push(piece);
     this.size += piece.length;
@@ -55,6 +55,13 @@ export class ReplySplitter {
   /** Like `next`, but returns a view of the reply, or null. */
   take(): Buffer | null {
     return this.next() ? this.bytes.subarray(this.start, this.end) : null;
+  }
+
+  /** After `next` has returned false: copies what is still needed of the last piece. */
+  release({ buffer }: Buffer): void {
+    const { parts, pieces } = this;
+    if (parts.at(-1)?.buffer === buffer) parts.push(Buffer.from(parts.pop()!));
+    if (pieces.at(-1)?.buffer === buffer) pieces.push(Buffer.from(pieces.pop()!));
   }
 
   private dropAttributes(): void {

@@ -29,13 +29,18 @@ export abstract class Waiting {
     this.patienceMs = patienceMs;
   }
 
-  /** Takes a reply, after which `left` more follow. Its bytes never change. */
+  /** Takes a reply, after which `left` more follow. The next read overwrites its bytes. */
   abstract take(bytes: Buffer, start: number, end: number, left: number): void;
   /** The connection has closed before the last reply. */
   abstract lose(reason: Error): void;
 }
 
-/** Makes a result of the reply between two places. */
+/** For a reply that must outlast the next read. */
+export function ownCopy(bytes: Buffer, start: number, end: number): Buffer {
+  return Buffer.from(bytes.subarray(start, end));
+}
+
+/** Makes a result of the reply between two places, whose bytes never change. */
 export type Build<Result> = (bytes: Buffer, start: number, end: number) => Result;
 
 /** One request, whose result is promised. */
@@ -60,7 +65,7 @@ class Promised<Result> extends Waiting {
 
   take(bytes: Buffer, start: number, end: number): void {
     try {
-      this.resolve(this.build(bytes, start, end));
+      this.resolve(this.build(ownCopy(bytes, start, end), 0, end - start));
     } catch (error) {
       this.reject(error);
     }
@@ -76,10 +81,18 @@ const JOINED_LENGTH_MAX: number = 1 << 16;
 const CONNECT_MS = 10_000;
 const TICK_MS = 100;
 
+/** Ends the line before a word, and announces that word. */
+function bulkHead(length: number): string {
+  return ["\r\n$", length, "\r\n"].join("");
+}
+
+/** A request is joined from few strings, each of which is flat. */
+const BULK_HEADS: readonly string[] = Array.from({ length: 256 }, (_, length) => bulkHead(length));
+
 export class Connection {
   readonly place: Endpoint;
-  /** Called with messages that answer no request. */
-  onPush: (bytes: Buffer, start: number) => void = () => {};
+  /** Called with messages that answer no request. The next read overwrites their bytes. */
+  onPush: (bytes: Buffer, start: number, end: number) => void = () => {};
   /** Called as the connection closes, unless `end` or `dismiss` has closed it. */
   onLoss: (hadRequests: boolean) => void = () => {};
   /**
@@ -191,19 +204,20 @@ export class Connection {
 
   /** Sends a request whose replies go to `onPush`. */
   send(words: readonly Word[]): void {
-    let text = `*${words.length}\r\n`;
+    let text = `*${words.length}`;
     for (const word of words) {
       const data = typeof word === "object" ? word : `${word}`;
-      text += `$${typeof word === "string" ? Buffer.byteLength(word) : data.length}\r\n`;
+      const length = typeof word === "string" ? Buffer.byteLength(word) : data.length;
+      text += length < BULK_HEADS.length ? BULK_HEADS[length] : bulkHead(length);
       if (typeof data === "string" && text.length + data.length <= JOINED_LENGTH_MAX) {
-        text += `${data}\r\n`;
+        text += data;
         continue;
       }
       this.socket.write(text);
       this.socket.write(data);
-      text = "\r\n";
+      text = "";
     }
-    this.socket.write(text);
+    this.socket.write(`${text}\r\n`);
   }
 
   /** Like `send`, for requests that are encoded already. Resolves when there is room for more. */
@@ -255,13 +269,14 @@ export class Connection {
         const { bytes, end, start } = replies;
         const { first } = this;
         if (first === null || (bytes[start] === PUSH && !this.confirmsFirst(bytes, start))) {
-          this.onPush(bytes, start);
+          this.onPush(bytes, start, end);
           continue;
         }
         const watchers = --first.left === 0 ? this.shift(first) : null;
         first.take(bytes, start, end, first.left);
         if (watchers !== null) for (const done of watchers) done();
       }
+      replies.release(chunk);
     } catch (error) {
       this.close(error as Error);
     }

@@ -22,18 +22,18 @@ export class Witnesses {
   writtenMs: number = -Infinity;
 
   /** The connection is about to send what may be a write. Returns the `sentAt` for `end`. */
-  begin(connection: Connection): number {
+  begin(connection: Connection, sentMs: number = nowMs()): number {
     const writes = this.#writes.get(connection);
     if (writes !== undefined) writes.unanswered++;
     else if (connection.isTrusted) this.#writes.set(connection, { unanswered: 1, answeredAt: 0 });
-    this.writtenMs = nowMs();
+    this.writtenMs = Math.max(this.writtenMs, sentMs);
     return ++this.#clock;
   }
 
   /** The request has got its reply, or has failed. */
   end(connection: Connection, sentAt: number, hasWritten: boolean): void {
     const writes = this.#writes.get(connection);
-    this.writtenMs = nowMs();
+    this.writtenMs = connection.isOpen ? Math.max(this.writtenMs, connection.heardMs) : nowMs();
     if (hasWritten) this.#coveredAt = Math.max(this.#coveredAt, sentAt);
     if (writes === undefined) this.#noteLost(++this.#clock);
     else {

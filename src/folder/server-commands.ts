@@ -26,7 +26,7 @@ export class ServerCommands {
     this.socket = socket;
     socket.listen(
       (chunk) => {
-        this.replies.push(chunk);
+        this.replies.push(Buffer.from(chunk));
         this.changed();
       },
       () => {

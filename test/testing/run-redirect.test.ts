@@ -51,6 +51,8 @@ const CLIENTS = `const url = "rediss://app:secret@db.invalid:6380/2";
   await redis.set("k", "v");
   const other = await nodeRedis.createClient({ url }).connect();
   assert.equal(await other.get("k"), "v");
+  const own = await require("zerohop/client").ClusterClient.connect(url);
+  assert.equal(await own.get("k"), "v");
   await other.set("large", "x".repeat(5_000_000));
   assert.equal((await redis.get("large")).length, 5_000_000);
   await Promise.all([redis.quit(), next(redis.on("error", assert.fail), "end")]);

@@ -15,7 +15,7 @@ import {
 import { nowMs } from "../../env/client-time.ts";
 import { ConnectionError, ReplyError, refusalIn } from "../client-errors.ts";
 import { lowerWord, provesWrite, type Timeout } from "../command-info.ts";
-import { type Connection, Waiting, type Word } from "../connection.ts";
+import { type Connection, ownCopy, Waiting, type Word } from "../connection.ts";
 import type { Peers, Request } from "../peers.ts";
 import { valueOf } from "../reply-values.ts";
 import type { Witnesses } from "../witnesses.ts";
@@ -196,13 +196,13 @@ export class Call extends Waiting {
     this.patienceMs = timeoutMs;
     if (mayWrite) {
       this.witnesses = peers.witnessesAt(this.target.address);
-      this.sentAt = this.witnesses.begin(connection);
+      this.sentAt = this.witnesses.begin(connection, this.retries ? nowMs() : this.startMs);
     }
     const isScript = mayWrite && hash !== undefined;
     connection.submit(isScript ? scripts.shorten(connection, hash, requests) : requests, this);
   }
 
-  take(bytes: Buffer, start: number, _end: number, left: number): void {
+  take(bytes: Buffer, start: number, end: number, left: number): void {
     const mark = bytes[start];
     if (left < this.trailing) {
       if (mark === BULK && this.error === null)
@@ -210,8 +210,8 @@ export class Call extends Waiting {
     } else if (mark === ERROR || mark === BULK_ERROR) {
       this.error ??= (valueOf(bytes, start, AS_TEXT) as Error).message;
     } else if (left === this.trailing) {
-      this.result = bytes;
-      this.resultAt = start;
+      this.result = left === 0 ? bytes : ownCopy(bytes, start, end);
+      this.resultAt = left === 0 ? start : 0;
     }
     if (left === 0) this.answered();
   }

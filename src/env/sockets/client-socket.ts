@@ -11,6 +11,7 @@ export type ClientSocket = {
   write(data: string | Uint8Array): void;
   /** Resolves when there is room for more writes, or the connection has ended. */
   drained(): Promise<void>;
+  /** The next read overwrites `chunk`. */
   listen(onData: (chunk: Buffer) => void, onClose: () => void): void;
   /** Closes only the sending half. */
   end(): void;
@@ -21,14 +22,29 @@ export type ClientSocket = {
 
 const KEEP_ALIVE_MS = 15_000;
 const TEXT_LENGTH_MAX: number = 1 << 20;
+const INPUT_BYTES: number = 1 << 20;
 const SETTLED = Promise.resolve();
+
+/** All sockets of a thread read into this, so that a read allocates no buffer. */
+let input: Buffer | undefined;
 
 function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
   const { connect, isIP } = process.getBuiltinModule("node:net");
-  if (host.includes("/")) return connect(host);
-  if (tls === undefined) return connect({ host, port });
+  const buffer = (input ??= Buffer.allocUnsafeSlow(INPUT_BYTES));
+  const callback = (length: number): boolean => {
+    const chunk = buffer.subarray(0, length);
+    // The stream keeps what comes before anybody listens.
+    if (!socket.emit("data", chunk)) socket.push(Buffer.from(chunk));
+    return true;
+  };
+  const isLocal = host.includes("/");
+  const options = { ...(isLocal ? { path: host } : { host, port }), onread: { buffer, callback } };
   const name = isIP(host) === 0 ? { servername: host } : {};
-  return process.getBuiltinModule("node:tls").connect({ ...name, ...tls, host, port });
+  const socket: Socket =
+    tls === undefined || isLocal
+      ? connect(options)
+      : process.getBuiltinModule("node:tls").connect({ ...name, ...tls, ...options });
+  return socket;
 }
 
 function wrap(socket: Socket): ClientSocket {

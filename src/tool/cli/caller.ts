@@ -1,7 +1,7 @@
 /**
  * A connection as a person wants it: logged in, opened again when it was lost, led by redirects.
  */
-import { Connection, errorOf, type Word } from "../../client/connection.ts";
+import { Connection, errorOf, ownCopy, type Word } from "../../client/connection.ts";
 import type { Access } from "../../client/peers.ts";
 import { type ServerReply, treeOf } from "../../client/reply-reader.ts";
 import type { Endpoint } from "../../env/network.ts";
@@ -46,7 +46,7 @@ export class Caller {
     const connection = await Connection.open(this.endpoint, this.access.tls);
     this.connection = connection;
     this.isInMulti = false;
-    connection.onPush = (bytes, start) => this.onPush(treeOf(bytes, start));
+    connection.onPush = (...reply) => this.onPush(treeOf(ownCopy(...reply)));
     if (this.options.password !== "") await this.logIn(connection);
     if (this.options.proto === 3) await this.prepare(connection, "HELLO 3 failed", "HELLO", "3");
     if (this.db !== 0) {

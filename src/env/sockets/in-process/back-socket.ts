@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import type { Duplex } from "node:stream";
+import { Duplex } from "node:stream";
 
 /** Connects an unconnected `socket` to `stream`, which must not have emitted "connect" yet. */
 export function backSocket(socket: Socket, stream: Duplex): Socket {
@@ -7,6 +7,10 @@ export function backSocket(socket: Socket, stream: Duplex): Socket {
   if (socket.destroyed) (socket as Socket & { _undestroy(): void })._undestroy();
   Object.assign(socket, {
     connecting: true,
+    // With the option `onread`, a socket's own three would start its unconnected handle.
+    pause: Duplex.prototype.pause,
+    read: Duplex.prototype.read,
+    resume: Duplex.prototype.resume,
     _read: () => stream.resume(),
     _write: (chunk: Buffer | string, encoding: BufferEncoding, done: () => void) =>
       stream.write(chunk, encoding, () => done()),

@@ -86,7 +86,7 @@ export async function download(
       const received = (chunk: Buffer): void => {
         silentMs = 0;
         try {
-          if (reply.push(chunk)) resolve();
+          if (reply.push(Buffer.from(chunk))) resolve();
           else if (requests.length > 0 && chunk.includes("\n")) sendNext();
         } catch (error) {
           reject(error);
