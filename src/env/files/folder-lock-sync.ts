@@ -16,6 +16,7 @@ import {
   lockNames,
   lockServer,
   newLockName,
+  otherLockNames,
   processIdOf,
   removeEntry,
   socketAddress,
@@ -73,8 +74,10 @@ type Holder = { name: string; doubt: string | undefined };
 
 /** Another lock that somebody listens on. Removes those of ended processes. */
 function holderOf(folder: string, what: string, own: string): Holder | undefined {
-  const names = lockNames(folder, what).filter((name) => name !== own);
-  if (names.length === 0) return undefined;
+  const rivals = lockNames(folder, what).filter((name) => name !== own);
+  if (rivals.length === 0) return undefined;
+  // A thread takes 20 ms to start, so this one also clears the way for the caller's next lock.
+  const names = [...rivals, ...otherLockNames(folder, rivals)];
   const addresses = names.map((name) => socketAddress(folder, name));
   const paths = addresses.map(({ path }) => path);
   const states = new Int32Array(new SharedArrayBuffer(4 * names.length));
@@ -86,9 +89,8 @@ function holderOf(folder: string, what: string, own: string): Holder | undefined
     for (const [i, name] of names.entries()) {
       Atomics.wait(states, i, 0, PROBE_MS);
       const code = CODES[Atomics.load(states, i) - 1];
-      if (!isGone(folder, name, code))
-        return { name, doubt: code && unreachable(folder, name, code) };
-      removeEntry(folder, name);
+      if (isGone(folder, name, code)) removeEntry(folder, name);
+      else if (i < rivals.length) return { name, doubt: code && unreachable(folder, name, code) };
     }
     return undefined;
   } finally {

@@ -44,6 +44,14 @@ export function lockNames(folder: string, what: string): string[] {
   return names.filter((name) => hasEntry(folder, name)).sort();
 }
 
+/** The entries of other locks in the folder that the processes of `names` have made. */
+export function otherLockNames(folder: string, names: readonly string[]): string[] {
+  const processes = new Set(names.map(processIdOf));
+  return readdirSync(folder)
+    .filter((name) => NAME.test(name) && processes.has(processIdOf(name)))
+    .filter((name) => !names.includes(name) && hasEntry(folder, name));
+}
+
 /** True also if the system cannot tell, since a lock must not be passed by mistake. */
 export function hasEntry(folder: string, name: string): boolean {
   try {
