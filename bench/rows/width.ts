@@ -23,7 +23,9 @@ async function measure({ ours, theirs }: Pair, call: Call, options: Options): Pr
   for (const way of [ours, theirs])
     sides.push({
       way,
-      times: options.smoke ? 2 : await timesFor(way, call, options.seconds * 1e6),
+      times: options.smoke
+        ? 2
+        : await timesFor(way, call, (options.seconds * 1e6) / (options.pairs + 2)),
     });
   return inTurns(sides, options.pairs, async ({ times, way }) => (await way(call, times)) / times);
 }
@@ -38,7 +40,7 @@ function meansOf(results: readonly Result[]): string[] {
 export const width: Row = {
   name: "width",
   summary: "CPU per call of each family through RESP, HTTP, the store, the client and the kit",
-  defaults: { pairs: 3, seconds: 0.02 },
+  defaults: { pairs: 3, seconds: 0.05 },
   run(options) {
     const names = callsOf(SIZES[0]!).map(({ words }) => words[0]!);
     const unknown = options.calls.find((name) => !names.includes(name));

@@ -354,14 +354,13 @@ export class Sender {
    * if they cannot go to one.
    */
   send(commands: readonly Request[], reading: Reading, how: Sending = PLAINLY): Promise<unknown> {
-    const infos: Info[] = [];
     const keys = how.key === undefined ? [] : [how.key];
-    for (const words of commands) {
+    const infos = commands.map((words) => {
       const info = this.#traits.commands.of(words);
       if (info.isStateful) throw statefulError(info);
       if (info.name !== "migrate") keysOf(info, words, keys);
-      infos.push(info);
-    }
+      return info;
+    });
     const slots = how.keySlot === undefined ? keys.map(slotOf) : [how.keySlot];
     const { watch } = how;
     if (watch !== undefined)
