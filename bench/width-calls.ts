@@ -1,4 +1,5 @@
 /** The calls of row `width`: some of each family, as words and as a typed method. */
+import type { RedisClientType } from "redis";
 import type { ClusterClient } from "../src/entries/client.ts";
 import type { Store } from "../src/entries/index.ts";
 
@@ -8,6 +9,8 @@ export type Call = {
   readonly words: string[];
   readonly writes: boolean;
   typed(by: Store | ClusterClient): unknown;
+  /** node-redis's method, where that has more to do than to send the words. */
+  readonly peer?: ((by: RedisClientType) => unknown) | undefined;
 };
 
 export const SIZES: readonly Size[] = [
@@ -25,6 +28,31 @@ function write(typed: Call["typed"], ...words: string[]): Call {
 
 function read(typed: Call["typed"], ...words: string[]): Call {
   return { typed, words, writes: false };
+}
+
+type Data = Readonly<Record<"fields", Record<string, string>>> & {
+  items: string[];
+  vector: number[];
+};
+
+function peerOf(name: string, { fields, items, vector }: Data): Call["peer"] {
+  const members = items.map((value, n) => ({ value, score: n / 4 }));
+  const peers: Record<string, Call["peer"]> = {
+    MSET: (by) => by.mSet(fields),
+    MGET: (by) => by.mGet(items),
+    HSET: (by) => by.hSet("hash", fields),
+    HGETALL: (by) => by.hGetAll("hash"),
+    SADD: (by) => by.sAdd("set", items),
+    ZADD: (by) => by.zAdd("zset", members),
+    ZRANGE: (by) => by.zRangeWithScores("zset", 0, -1),
+    XADD: (by) => by.xAdd("log", "*", fields, { TRIM: { strategy: "MAXLEN", threshold: 10 } }),
+    XRANGE: (by) => by.xRange("stream", "-", "+"),
+    "JSON.SET": (by) => by.json.set("json", "$", fields),
+    "JSON.GET": (by) => by.json.get("json"),
+    "TS.RANGE": (by) => by.ts.range("series", "-", "+"),
+    VADD: (by) => by.vAdd("vectors", vector, "a"),
+  };
+  return peers[name];
 }
 
 /** Each write comes before the reads of its key, and leaves the same data when it is repeated. */
@@ -87,7 +115,7 @@ export function callsOf({ bytes, count }: Size): Call[] {
     write((by) => by.vadd("vectors", "a", vector), "VADD", "vectors", ...components, "a"),
     read((by) => by.runScript(SCRIPT, ["string"]), "EVAL", SCRIPT, "1", "string"),
     read((by) => by.publish("news", value), "PUBLISH", "news", value),
-  ];
+  ].map((call) => ({ ...call, peer: peerOf(call.words[0]!, { fields, items, vector }) }));
 }
 
 /** The keys that no call makes. */

@@ -5,7 +5,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { createClient } from "redis";
+import { createClient, type RedisClientType } from "redis";
 import type { Store } from "../src/entries/index.ts";
 import { encode } from "./control.ts";
 import { cpuUsOf, type Target } from "./measure.ts";
@@ -76,6 +76,13 @@ const byIoredis =
 const pipelined = (target: Target): Way =>
   server(target, ({ words }) => target.control.call(...words));
 
+function oneAtATime(target: Target): Way {
+  return (call, times) =>
+    cpuUsOf(target, async () => {
+      for (let n = 0; n < times; n++) await target.control.call(...call.words);
+    });
+}
+
 function appenderTo(file: number): (call: Call) => void {
   const lines = new WeakMap<Call, Buffer>();
   return (call) => {
@@ -106,7 +113,8 @@ export async function openInterfaces(ours: Target, redis: Target): Promise<Inter
   const folder = mkdtempSync(join(tmpdir(), "zerohop-width-"));
   const address = { host: "127.0.0.1", port: ours.server.port };
   const own = await ClusterClient.connect(address.host, address.port);
-  const nodeRedis = await createClient({ socket: address }).connect();
+  const nodeRedis: RedisClientType = createClient({ socket: address });
+  await nodeRedis.connect();
   const kit = await startServer();
   const [ioredis, inMemory] = [new Redis(address), new Redis(kit.ioredisOptions())];
   const [plain, logged] = [open(), open({ dir: join(folder, "store") })];
@@ -114,7 +122,7 @@ export async function openInterfaces(ours: Target, redis: Target): Promise<Inter
   const agent = new Agent({ keepAlive: true });
 
   const ownClient = client((call) => call.typed(own));
-  const peerClient = client(({ words }) => nodeRedis.sendCommand(words));
+  const peerClient = client(({ peer, words }) => peer?.(nodeRedis) ?? nodeRedis.sendCommand(words));
   const bothEnds: Way = async (call, times) => {
     let clientUs = 0;
     const serverUs = await cpuUsOf(
@@ -130,10 +138,7 @@ export async function openInterfaces(ours: Target, redis: Target): Promise<Inter
         name: "HTTP",
         ours: server(ours, overHttp(agent, address.port + 1)),
         beside: "RESP, one at a time",
-        theirs: (call, times) =>
-          cpuUsOf(ours, async () => {
-            for (let n = 0; n < times; n++) await ours.control.call(...call.words);
-          }),
+        theirs: oneAtATime(ours),
       },
       { name: "store", ours: embedded(plain), beside: "node-redis", theirs: peerClient },
       {

@@ -10,6 +10,8 @@ import { CALLERS, openInterfaces, type Pair, type Way } from "../width-interface
 
 type Result = { readonly pair: Pair; readonly cells: string[]; readonly ratio: number };
 
+const WARM_UP_US = 15_000;
+
 /** How many calls take `us` of CPU. Finding that out warms the code up. */
 async function timesFor(way: Way, call: Call, us: number): Promise<number> {
   let times = CALLERS;
@@ -28,6 +30,12 @@ async function measure({ ours, theirs }: Pair, call: Call, options: Options): Pr
         : await timesFor(way, call, (options.seconds * 1e6) / (options.pairs + 2)),
     });
   return inTurns(sides, options.pairs, async ({ times, way }) => (await way(call, times)) / times);
+}
+
+async function warmUp(pairs: readonly Pair[], calls: readonly Call[]): Promise<void> {
+  for (const { beside, ours, theirs } of pairs)
+    for (const way of beside === "redis-server" ? [ours] : [ours, theirs])
+      for (const call of calls) await timesFor(way, call, WARM_UP_US);
 }
 
 function meansOf(results: readonly Result[]): string[] {
@@ -57,9 +65,11 @@ export const width: Row = {
       try {
         for (const size of options.smoke ? SIZES.slice(0, 1) : SIZES) {
           for (const words of fixtureOf(size)) await interfaces.prepare(words);
+          for (const call of callsOf(size)) await interfaces.prepare(call.words);
+          // Otherwise the first calls would pay for compiling what all share.
+          if (!options.smoke) await warmUp(interfaces.pairs, callsOf(size));
           for (const call of callsOf(size)) {
             const name = call.words[0]!;
-            await interfaces.prepare(call.words);
             if (options.calls.length > 0 && !options.calls.includes(name)) continue;
             if (!options.smoke) progress(`${size.name}: ${name}`);
             for (const pair of interfaces.pairs) {
