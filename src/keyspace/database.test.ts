@@ -1,12 +1,12 @@
 /** What only shows with two threads, or with memory that comes and goes. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { HASH_COMMANDS } from "../commands/hash/all.ts";
 import { STRING_COMMANDS } from "../commands/string/all.ts";
 import { bulk, error, NIL, OK, TestStore } from "../commands/test-store.ts";
 import { CHUNK_SHIFT, H_SPANS_USED } from "../memory/layout.ts";
 import { WRONGTYPE } from "../protocol/errors.ts";
-import { TYPE_MASK } from "../structures/record.ts";
-import { dismantle, eachRecord } from "../structures/table-walks.ts";
+import { dismantle } from "../structures/table-walks.ts";
 import type { Database } from "./database.ts";
 import { SET_BACK_MS } from "./shard-times.ts";
 import { freeRoots } from "./tables/roots.ts";
@@ -131,7 +131,7 @@ test("a key that expires is told of and counted as expired, but is no change", (
 });
 
 test("the string commands refuse what is no string", () => {
-  const t = new TestStore({ commands: STRING_COMMANDS });
+  const t = new TestStore({ commands: [...STRING_COMMANDS, ...HASH_COMMANDS] });
   const wrong: string[][] = [
     ["GET", "k"],
     ["GETSET", "k", "v"],
@@ -149,12 +149,7 @@ test("the string commands refuse what is no string", () => {
     ["INCRBY", "k", "1"],
     ["INCRBYFLOAT", "k", "x"],
   ];
-  t.call("SET", "k", "value");
-  const slot = 7629;
-  const p = firstRecord(t, slot);
-  const m = t.heap.i32[p >>> CHUNK_SHIFT]!;
-  const word = (p & 0x7ffffff) << 1;
-  m[word] = (m[word]! & ~TYPE_MASK) | 16;
+  t.call("HSET", "k", "field", "value");
   for (const words of wrong) assert.equal(t.call(...words), error(WRONGTYPE), words.join(" "));
   assert.equal(t.call("MGET", "k"), `*1\r\n${NIL}`);
   assert.equal(
@@ -165,14 +160,6 @@ test("the string commands refuse what is no string", () => {
   assert.equal(t.call("SET", "k", "v"), OK);
   assert.equal(t.call("GET", "k"), bulk("v"));
 });
-
-function firstRecord(t: TestStore, slot: number): number {
-  let found = 0;
-  eachRecord(t.store.table, t.db.tables.rootOf(slot), (p) => {
-    found = p;
-  });
-  return found;
-}
 
 test("a command over several shards runs at the latest time any of them has seen", () => {
   const t = new TestStore({ shards: 4, commands: STRING_COMMANDS });
