@@ -43,7 +43,7 @@ describe("a folder that is shared with Redis", { ...needsOurs(), ...needs("redis
     assert.equal((await visit(startReference({ dir, save: "3600 1" })))[0], ":3");
     const ofRedis = readFileSync(path.join(dir, "dump.rdb"));
     const [, log] = await visit(start(dir, IMAGE));
-    const [, kept] = / # Another server has written dump.rdb .* kept as (\S+)\. /.exec(log)!;
+    const [, kept] = / # Another server has written dump.rdb, .* kept as (\S+)\. /.exec(log)!;
     assert.deepEqual(readFileSync(kept!), ofRedis);
   });
 

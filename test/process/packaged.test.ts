@@ -29,7 +29,7 @@ test("daemonize returns once the ports are bound, or with the reason", needsOurs
     if (existsSync(pidfile)) process.kill(pid, "SIGKILL");
     removeFolder(folder);
   });
-  const second = await runZeroHop(["-"], { folder, stdin });
+  const second = await runZeroHop(["-"], { folder, stdin: `${stdin}save ""\n` });
   assert.equal(second.code, 1);
   assert.match(second.stderr, /address already in use/);
   const client = await RespClient.connect({ host: "127.0.0.1", port });
