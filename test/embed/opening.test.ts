@@ -25,7 +25,7 @@ test("the first run writes the cache, and later ones load little else", async ()
   const { ino } = statSync(path.join(CACHE, name!));
   const unused = `const before = process.moduleLoadList.length; ${OPEN}
     const loaded = [...Object.keys(require.cache), ...process.moduleLoadList.slice(before)];
-    console.log(loaded.filter((one) => /folder\\.cjs$/.test(one)).length);`;
+    console.log(loaded.filter((one) => /folder\\.cjs$|Module crypto$/.test(one)).length);`;
   project.write({ "unused.cjs": unused });
   assert.equal(await project.run(["unused.cjs"]), "v\n0\n");
   // A cache that V8 had rejected would have been replaced.
