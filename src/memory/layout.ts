@@ -144,6 +144,9 @@ export const H_SCRIPTS = 148;
 export const H_SCRIPT_BYTES = 159;
 /** Incremented by every change of the function libraries. */
 export const H_LIBRARIES = 149;
+/** While libraries change in several steps: their former number plus 1, and that of functions. */
+export const H_FORMER_LIBRARIES = 14;
+export const H_FORMER_FUNCTIONS = 15;
 /** Incremented by every change of the search index definitions. */
 export const H_INDEXES = 141;
 /** The number of scripts over their time limit: see server/dispatch/running-script.ts. */

@@ -6,14 +6,14 @@
 
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { countSince } from "../base/wrapping.ts";
-import type { FunctionsHost } from "../commands/core/hosts/scripting.ts";
+import type { FunctionsHost, LibraryCounts } from "../commands/core/hosts/scripting.ts";
 import {
   rangeOf,
   SIDE_DELETED_LIBRARIES,
   SIDE_LIBRARIES,
   type SideTables,
 } from "../keyspace/tables/side-table.ts";
-import { H_LIBRARIES } from "../memory/layout.ts";
+import { H_FORMER_FUNCTIONS, H_FORMER_LIBRARIES, H_LIBRARIES } from "../memory/layout.ts";
 import { dataErrorAbout } from "../protocol/data-errors.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { ThreadContext } from "../server/context.ts";
@@ -41,6 +41,8 @@ export class Libraries implements FunctionsHost {
   private readonly functions: Map<string, Found> = new Map();
   /** `H_LIBRARIES` when they were looked at last. No count equals the first value. */
   private seen: number = Number.NaN;
+  /** Calls of `beginChanges` that have not ended. */
+  private depth = 0;
 
   /** What registers functions is made when it is needed. */
   constructor(context: ThreadContext, tables: SideTables, registration: () => Registration) {
@@ -57,6 +59,35 @@ export class Libraries implements FunctionsHost {
 
   libraries(): readonly Library[] {
     return [...this.all().values()];
+  }
+
+  counts(): LibraryCounts {
+    const { control, tables } = this;
+    for (;;) {
+      const own = { libraries: this.all().size, functions: this.functions.size };
+      tables.lock();
+      const libraries = control[H_FORMER_LIBRARIES]! - 1;
+      const functions = control[H_FORMER_FUNCTIONS]!;
+      const isCurrent = control[H_LIBRARIES] === this.seen;
+      tables.unlock();
+      if (libraries >= 0 && this.depth === 0) return { libraries, functions };
+      if (isCurrent) return own;
+    }
+  }
+
+  beginChanges(): void {
+    if (this.depth++ === 0) this.setFormer(this.all().size + 1, this.functions.size);
+  }
+
+  endChanges(): void {
+    if (--this.depth === 0) this.setFormer(0, 0);
+  }
+
+  private setFormer(libraries: number, functions: number): void {
+    this.tables.lock();
+    this.control[H_FORMER_LIBRARIES] = libraries;
+    this.control[H_FORMER_FUNCTIONS] = functions;
+    this.tables.unlock();
   }
 
   /** The function with this name, in any letter case. */
@@ -134,10 +165,11 @@ export class Libraries implements FunctionsHost {
       libraries.push(read);
     }
     const before = isOnly ? [...this.all().keys()] : [];
+    this.beginChanges();
     const problem = this.problemOf(libraries, replaces, isOnly) ?? this.put(libraries);
-    if (problem !== null) return problem;
-    for (const name of before) if (!names.has(name)) this.delete(name);
-    return null;
+    if (problem === null) for (const name of before) if (!names.has(name)) this.delete(name);
+    this.endChanges();
+    return problem;
   }
 
   private read(text: string): Library | { readonly error: string } {

@@ -158,9 +158,33 @@ describe("scripts on several threads", needsOurs(), () => {
       while (version < 200)
         if (!(await client.call("FUNCTION", verb)).raw.includes("versioned")) lags.add(verb);
     });
+    const counts = await say(deployer, "FUNCTION", "STATS");
+    const counters = Array.from({ length: THREADS }, async () => {
+      const client = await server.connect();
+      while (version < 200)
+        if ((await say(client, "FUNCTION", "STATS")) !== counts) lags.add("STATS");
+    });
     while (++version < 200) await deploy(version);
-    await Promise.all([...callers, ...readers]);
+    await Promise.all([...callers, ...readers, ...counters]);
     assert.deepEqual([...lags], [":0"]);
+  });
+
+  test("FUNCTION STATS answers during a transaction's busy script, with the old counts", async (t) => {
+    const own = await startZeroHop({ threads: 2, "busy-reply-threshold": 200 });
+    t.after(() => own.end("SIGKILL"));
+    const deployer = await own.connect();
+    for (const name of ["kept", "endless"]) {
+      const body = `redis.register_function('${name}', function() while true do end end)`;
+      await deployer.call("FUNCTION", "LOAD", `#!lua name=${name}\n${body}`);
+    }
+    const steps = [
+      ["FUNCTION", "DELETE", "kept"],
+      ["FCALL", "endless", "0"],
+    ];
+    deployer.pipeline([["MULTI"], ...steps, ["EXEC"]]).catch(() => {});
+    await until("the script is busy", async () => /Slow script/.test(own.output()));
+    const info = await (await own.connect()).call("FUNCTION", "STATS");
+    assert.match(show(info.reply), /endless.*libraries_count" :2 .*functions_count" :2/);
   });
 
   test("a library that is loaded again starts anew on every thread", async () => {

@@ -316,15 +316,15 @@ const FUNCTION_STATS: CommandSpec = {
       reply.text("duration_ms");
       reply.integer(late.ms);
     }
-    const libraries = functions.libraries();
+    const counts = functions.counts();
     reply.text("engines");
     reply.map(1);
     reply.text("LUA");
     reply.map(2);
     reply.text("libraries_count");
-    reply.integer(libraries.length);
+    reply.integer(counts.libraries);
     reply.text("functions_count");
-    reply.integer(libraries.reduce((sum, library) => sum + library.functions.length, 0));
+    reply.integer(counts.functions);
   },
 };
 

@@ -292,16 +292,22 @@ export class Exec {
     session.trimMuted?.(reply, start);
     session.isNested = true;
     store.effects?.open();
+    let changesLibraries = false;
     for (let index = 0; index < transaction.count; index++) {
       const command = this.commandOf(transaction, index);
       const ahead = index % PREFETCHED_MAX;
       if (ahead === 0) this.prefetchFrom(index, session);
       store.table.hint = this.prefetch.places[ahead]!;
       context.mustFinish ||= beginsWrites(context, command);
+      if (command.traits.libraries === "changes" && !changesLibraries) {
+        changesLibraries = true;
+        context.services.functions.beginChanges();
+      }
       const mark = reply.length;
       host.runNested(session, command, transaction.request(index), reply);
       session.trimMuted?.(reply, mark);
     }
+    if (changesLibraries) context.services.functions.endChanges();
     context.mustFinish = false;
     store.effects?.close();
     session.isNested = false;

@@ -31,9 +31,16 @@ export type LibraryInfo = {
   readonly functions: readonly FunctionInfo[];
 };
 
+export type LibraryCounts = { readonly libraries: number; readonly functions: number };
+
 /** Libraries of functions. Whoever changes them has all shards locked. */
 export type FunctionsHost = {
   libraries(): readonly LibraryInfo[];
+  /** Needs no shard, and never shows another thread's unfinished changes. */
+  counts(): LibraryCounts;
+  /** Until `endChanges`, `counts` stays as it is for other threads. The calls may nest. */
+  beginChanges(): void;
+  endChanges(): void;
   /** The library's name, or the error. `isRedisOnly` refuses Upstash's own flag. */
   load(
     text: string,

@@ -14,7 +14,7 @@ import {
 } from "../../../memory/layout.ts";
 import { rowMemory } from "../../../observe/client-table.ts";
 import { PRESSURE_LEVELS } from "../../../observe/counter-table.ts";
-import type { LibraryInfo, ScriptCounts } from "../../core/hosts/scripting.ts";
+import type { LibraryCounts, ScriptCounts } from "../../core/hosts/scripting.ts";
 import { keptLogBytes } from "./replication.ts";
 import { type Field, field, idle, ratio, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
@@ -95,8 +95,7 @@ function percent(part: number, whole: number): string {
 
 function scriptFields(): Field[] {
   const scripts = ({ server }: InfoView): ScriptCounts => server.services.scripts.counts();
-  const libraries = ({ server }: InfoView): readonly LibraryInfo[] =>
-    server.services.functions.libraries();
+  const loaded = ({ server }: InfoView): LibraryCounts => server.services.functions.counts();
   return [
     ...idle("Lua has no memory of its own: its values are in JavaScript's heaps.", {
       used_memory_lua: 0,
@@ -113,10 +112,8 @@ function scriptFields(): Field[] {
       "Scripts that EVALSHA finds.",
       (view) => scripts(view).scripts,
     ),
-    field("number_of_functions", "Functions of all libraries.", (view) =>
-      libraries(view).reduce((sum, { functions }) => sum + functions.length, 0),
-    ),
-    field("number_of_libraries", "Libraries of functions.", (view) => libraries(view).length),
+    field("number_of_functions", "Functions of all libraries.", (view) => loaded(view).functions),
+    field("number_of_libraries", "Libraries of functions.", (view) => loaded(view).libraries),
     ...idle("As above.", {
       used_memory_vm_functions: 0,
       used_memory_vm_total: 0,
