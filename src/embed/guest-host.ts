@@ -2,12 +2,15 @@ import type { LoopUse } from "../env/env.ts";
 import type { OomScoreFile } from "../env/process/oom-score.ts";
 import { systemUsage, type Usage } from "../env/process/usage.ts";
 import { block, heapUsed, loopUse, soon } from "../env/system.ts";
+import type { FileLocks } from "../server/file-locks.ts";
 import type { Hosting } from "../server/hosting.ts";
 import type { Ending } from "./call-host.ts";
 import { guestHosting } from "./guest-hosting.ts";
 
 export class GuestHost {
   readonly hosting: Hosting = guestHosting();
+  /** Null until the handle has locked its files, and after it has closed. */
+  fileLocks: FileLocks | null = null;
   /** The last warning that a server would have logged. */
   lastWarning = "";
   /** Listeners, blocked calls and subscriptions, which end with the handle. */

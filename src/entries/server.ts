@@ -53,10 +53,12 @@ import {
   THREAD_ADDRESS_BYTES,
   THREAD_ADDRESS_BYTES_22,
 } from "../limits.ts";
-import { type Bootstrapped, bootstrap, lockFiles, SAVE_ELSEWHERE } from "../node/bootstrap.ts";
+import { type Bootstrapped, bootstrap, lockFiles } from "../node/bootstrap.ts";
 import { durabilityNotice } from "../node/durability-notice.ts";
 import { planMember, watchAlone } from "../node/member.ts";
 import { StartError } from "../node/start-error.ts";
+import { newHistoryId } from "../replication/history.ts";
+import { FileLocks, SAVE_ELSEWHERE } from "../server/file-locks.ts";
 import { BindError } from "../server/threads/accepting/listeners.ts";
 import { logo } from "../server/threads/main/logo.ts";
 import {
@@ -223,15 +225,16 @@ function scalingOf(config: Config): Plan["scaling"] {
 async function startNode(
   config: Config,
   clientRows: number,
-  ownsDir: boolean,
+  locks: FileLocks,
 ): Promise<Bootstrapped> {
   try {
-    const locks = await lockFiles(config, { ownsDir });
+    await lockFiles(config, locks);
     process.on("exit", () => locks.release());
     for (const warning of locks.warnings) writeLog(config, "warning", warning);
     return bootstrap(config, {
       world: systemWorld(0),
       process: processInfo(),
+      runId: locks.runId,
       identityFiles: config.host,
       tables: {
         threads: threadsOf(config),
@@ -442,9 +445,10 @@ async function start(
   shareWithThreads();
   const places = clientPlaces(config);
   const clientRows = Math.min(Math.max(config.maxclients, CLIENT_ROWS), places.most);
-  const { status, nodeId, shared } = await startNode(config, clientRows, ofFolder !== null);
   const log = (level: string, text: string): void => writeLog(config, level, text);
   const world = systemWorld(0, log);
+  const locks = new FileLocks(ofFolder === null ? "server" : "folder", newHistoryId(world.random));
+  const { status, nodeId, shared } = await startNode(config, clientRows, locks);
   const member = planMember(config, world, log);
   if (typeof member === "string") failStarting(config, member);
   const chunks = firstChunks(config, shared);
@@ -453,6 +457,7 @@ async function start(
     config,
     shared,
     chunks,
+    locks,
     threadUrl: bundles.url("thread.cjs"),
     scaling: scalingOf(config),
     renames: names.renames(),

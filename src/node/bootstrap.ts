@@ -11,13 +11,14 @@ import { fromBinary, toBinary } from "../base/bytes.ts";
 import type { ServerStatus } from "../commands/core/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
-import { savesSnapshots } from "../config/keeping.ts";
+import { keepsIdentity } from "../config/keeping.ts";
 import { hasAddress } from "../env/files/folder-address.ts";
-import { type FolderLock, lockFolder, lockPlace } from "../env/files/folder-lock.ts";
+import { type FolderLock, lockFolder } from "../env/files/folder-lock.ts";
 import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
 import type { ProcessInfo } from "../env/process/process-info.ts";
 import type { World } from "../env/world.ts";
 import { newHistoryId } from "../replication/history.ts";
+import type { FileLocks, WantedLock } from "../server/file-locks.ts";
 import {
   makeSharedState,
   type SharedOptions,
@@ -44,6 +45,8 @@ export class LockedError extends StartError {
 export type NodeHost = {
   readonly world: Pick<World, "clock" | "random">;
   readonly process: ProcessInfo;
+  /** Set if the node's locks have needed it already. */
+  readonly runId?: string;
   /** Where the identity file is kept. Without it, each start has a new identity. */
   readonly identityFiles?: ConfigHost;
   readonly tables: Omit<SharedOptions, "chunkBytes" | "shards" | "unixMs">;
@@ -64,7 +67,7 @@ export function bootstrap(config: Config, host: NodeHost): Bootstrapped {
   const { clock, random } = host.world;
   // As in Redis: a cluster has one database, and CONFIG GET says so.
   if (config.flag("cluster-enabled")) config.apply([{ name: "databases", text: "1" }]);
-  const runId = newHistoryId(random);
+  const runId = host.runId ?? newHistoryId(random);
   const nodeId = nodeIdOf(config, host);
   const startedMs = clock.unixMs;
   const shared = makeSharedState({
@@ -89,10 +92,6 @@ export function bootstrap(config: Config, host: NodeHost): Bootstrapped {
   return { shared, nodeId, status };
 }
 
-function keepsIdentity(config: Config): boolean {
-  return config.owners > 0 || config.text("quorum-peers") !== "";
-}
-
 function nodeIdOf(config: Config, { identityFiles, world }: NodeHost): string {
   const newId = (): string => newHistoryId(world.random);
   if (identityFiles === undefined || !keepsIdentity(config)) return newId();
@@ -101,131 +100,40 @@ function nodeIdOf(config: Config, { identityFiles, world }: NodeHost): string {
   return id.nodeId;
 }
 
-type WantedLock = {
-  readonly folder: string;
-  /** Tells the locks of one folder apart. Earlier releases use the same names. */
-  readonly name: string;
-  refusal(processId: string): string;
-  warning(error: string): string;
-};
-
-const DIR_LOCK = "zerohop";
-
-/** The remedy for a server that cannot have its snapshot file. */
-export const SAVE_ELSEWHERE = 'Choose another folder with --dir, or keep nothing with --save ""';
-
-function dirLock(config: Config, mode: string, name: string): WantedLock {
-  return {
-    folder: fromBinary(config.dir),
-    name,
-    refusal: (processId) =>
-      `Sorry, the directory ${config.dir} is already used by a different server with ${mode} ` +
-      `(process ${processId}). Please make sure that different servers use different directories (dir).`,
-    warning: (error) =>
-      `dir ${config.dir} cannot be locked: ${error}. No other server with ${mode} may use it.`,
-  };
-}
-
-function clusterFileLock(config: Config): WantedLock {
-  const path = config.text("cluster-config-file");
-  return {
-    ...lockPlace(fromBinary(config.host.resolvePath(config.dir, path))),
-    refusal: () =>
-      `Sorry, the cluster configuration file ${path} is already used by a different Redis Cluster ` +
-      "node. Please make sure that different nodes use different cluster configuration files.",
-    warning: (error) => `${path} cannot be locked: ${error}. No other node may use it.`,
-  };
-}
-
-function snapshotLock(config: Config): WantedLock {
-  const name = config.text("dbfilename");
-  const path = config.host.resolvePath(config.dir, name);
-  return {
-    folder: fromBinary(config.dir),
-    name: fromBinary(name),
-    refusal: (processId) => `process ${processId} already saves to ${path}. ${SAVE_ELSEWHERE}`,
-    warning: (error) => `${path} cannot be locked: ${error}. No other server may save to it.`,
-  };
-}
-
 /** Throws a StartError if the node would ignore the log of a folder's server. */
-function locksOf(config: Config, ownsDir: boolean): WantedLock[] {
-  const locks: WantedLock[] = [];
-  const hasFolderServer = hasAddress(fromBinary(config.dir));
-  if (hasFolderServer) checkLogIsRead(config, folderManifest(config));
-  // Two servers with one identity would be one node with two addresses.
-  if (keepsIdentity(config)) {
-    locks.push(dirLock(config, config.owners > 0 ? "shard-owners" : "quorum-peers", DIR_LOCK));
-  } else if (ownsDir || hasFolderServer) locks.push(dirLock(config, "files", DIR_LOCK));
-  if (config.flag("cluster-enabled")) locks.push(clusterFileLock(config));
-  // A rewrite by one server would remove the file that the other one still appends to.
-  if (config.appendOnly) {
-    const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
-    const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : fromBinary(file);
-    if (locks.every((lock) => lock.name !== name)) locks.push(dirLock(config, "appendonly", name));
-  }
-  if (savesSnapshots(config)) {
-    const lock = snapshotLock(config);
-    if (locks.every(({ name }) => name !== lock.name)) locks.push(lock);
-  }
-  return locks;
+function locksAtStart(config: Config, locks: FileLocks): WantedLock[] {
+  const wanted = locks.wantedFor(config);
+  if (wanted.length > 0 && hasAddress(fromBinary(config.dir)))
+    checkLogIsRead(config, folderManifest(config));
+  return wanted;
 }
 
-/** The locks that a node holds until it ends. */
-export class FileLocks {
-  /** One for each lock that the system cannot provide, or cannot check. */
-  readonly warnings: string[] = [];
-  private readonly releases: (() => void)[] = [];
-
-  /** Throws a LockedError, with nothing left held, if another node has the lock. */
-  add(wanted: WantedLock, lock: FolderLock): void {
-    if (lock.kind === "held") {
-      this.releases.push(lock.release);
-      for (const path of lock.ignored ?? [])
-        this.warnings.push(
-          `Ignoring the lock ${toBinary(path)}, which its file system cannot open.`,
-        );
-    } else if (lock.kind === "impossible") this.warnings.push(wanted.warning(lock.error));
-    else {
-      this.release();
-      throw new LockedError(wanted.refusal(lock.processId), lock);
-    }
+/** Throws a LockedError, with nothing left held, if another node has the lock. */
+function keep(locks: FileLocks, wanted: WantedLock, lock: FolderLock): void {
+  if (lock.kind !== "used") {
+    locks.add(wanted, lock);
+    return;
   }
-
-  release(): void {
-    for (const release of this.releases.splice(0)) release();
-  }
+  locks.release();
+  throw new LockedError(wanted.refusal(lock.processId), lock);
 }
 
 /** Of several nodes that start at the same moment, exactly one gets the locks. */
-export function lockFiles(
-  config: Config,
-  { ownsDir = false }: { ownsDir?: boolean } = {},
-): Promise<FileLocks> {
-  const locks = new FileLocks();
-  return locksOf(config, ownsDir).reduce(
+export function lockFiles(config: Config, locks: FileLocks): Promise<void> {
+  return locksAtStart(config, locks).reduce(
     (before, wanted) =>
       before
-        .then(() => lockFolder(wanted.folder, wanted.name))
-        .then((lock) => {
-          locks.add(wanted, lock);
-          return locks;
-        }),
-    Promise.resolve(locks),
+        .then(() => lockFolder(wanted.folder, wanted.name, undefined, locks.runId))
+        .then((lock) => keep(locks, wanted, lock)),
+    Promise.resolve(),
   );
 }
 
 /**
- * Like `lockFiles`, for a node inside an application; at most one gets the locks. With `ownsDir` it
- * locks its directory whatever files it keeps. With `joins` it shares locks that its store holds.
+ * Like `lockFiles`, for a node inside an application; at most one gets the locks. With `joins` it
+ * shares locks that its store holds.
  */
-export function lockFilesSync(
-  config: Config,
-  { ownsDir = false, joins = false }: { ownsDir?: boolean; joins?: boolean } = {},
-): FileLocks {
-  const locks = new FileLocks();
-  for (const wanted of locksOf(config, ownsDir)) {
-    locks.add(wanted, lockFolderSync(wanted.folder, wanted.name, joins));
-  }
-  return locks;
+export function lockFilesSync(config: Config, locks: FileLocks, joins = false): void {
+  for (const wanted of locksAtStart(config, locks))
+    keep(locks, wanted, lockFolderSync(wanted.folder, wanted.name, joins, locks.runId));
 }

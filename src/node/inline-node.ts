@@ -15,6 +15,7 @@ import type { World } from "../env/world.ts";
 import { STORE_RING_BYTES, STORE_SLOW_LOG_BYTES } from "../limits.ts";
 import type { Waiting } from "../memory/lock.ts";
 import { newHistoryId } from "../replication/history.ts";
+import type { FileLocks } from "../server/file-locks.ts";
 import type { ClusterEndpoint } from "../server/threads/control/cluster-rpc.ts";
 import { LISTEN } from "../server/threads/control/rpc.ts";
 import type { MemberPlan } from "../server/threads/main/coordinator.ts";
@@ -42,6 +43,8 @@ export type NodeOptions = {
   readonly world: World;
   readonly process: ProcessInfo;
   readonly checked: boolean;
+  /** Set if the node has locked its files. */
+  readonly fileLocks?: FileLocks | null;
   readonly isOld?: boolean;
   /** For tests that step the threads by hand. */
   readonly stepped?: {
@@ -194,6 +197,7 @@ export class InlineNode {
     return new ThreadGroup(
       { commands, config, status, clock: world.clock, random, nodes, shared: node.shared },
       {
+        fileLocks: this.options.fileLocks,
         log,
         sleep,
         subsystems: SUBSYSTEMS,

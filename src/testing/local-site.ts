@@ -10,7 +10,7 @@ import type { Config } from "../config/config.ts";
 import type { CallHost } from "../embed/call-host.ts";
 import { releaseHeap, storeClosed } from "../embed/closed-stores.ts";
 import { type SystemConfigHost, systemConfigHost } from "../env/config-host.ts";
-import { entropy } from "../env/entropy.ts";
+import { entropy, randomHex } from "../env/entropy.ts";
 import { type Disk, deferredDisk, waitingDisk } from "../env/files/disk.ts";
 import { MemoryDisk } from "../env/files/memory-disk.ts";
 import { notingListeners } from "../env/kit-listeners.ts";
@@ -25,6 +25,7 @@ import type { World } from "../env/world.ts";
 import { lockFilesSync } from "../node/bootstrap.ts";
 import { cannotListen, InlineNode, portsOf } from "../node/inline-node.ts";
 import { StartError } from "../node/start-error.ts";
+import { FileLocks } from "../server/file-locks.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import { beginExchange, exchange, type Request, type Value } from "./exchange.ts";
 import { ClientTap } from "./faults/client-tap.ts";
@@ -119,6 +120,7 @@ export class LocalRunner implements Runner {
   private readonly outer: Network;
   private readonly hasFiles: boolean;
   private readonly ports: Set<Listening> = new Set();
+  private fileLocks: FileLocks | null = null;
   private unlock: () => void = () => {};
   private node: InlineNode | null = null;
   private calls: CallHost | null = null;
@@ -237,7 +239,8 @@ export class LocalRunner implements Runner {
 
   private lock(config: Config): void {
     try {
-      const locks = lockFilesSync(config);
+      const locks = (this.fileLocks = new FileLocks("server", randomHex(3)));
+      lockFilesSync(config, locks);
       const cancel = atExit(() => locks.release());
       this.unlock = () => {
         cancel();
@@ -257,6 +260,7 @@ export class LocalRunner implements Runner {
       world: this.world,
       process: processInfo(),
       checked: isChecked(),
+      fileLocks: this.fileLocks,
       log: (level, text) => writeLog(config, level, `[${this.port}] ${text}`),
       stopwatchMs: realTime.nowMs,
       sleep: block,

@@ -168,6 +168,21 @@ describe("a store with a folder", () => {
     removeFolder(root);
   });
 
+  test("takes its lock along to another dir, unless that is in use", async (t) => {
+    const [old, fresh, used] = [temporaryFolder(), temporaryFolder(), temporaryFolder()];
+    t.after(() => [old, fresh, used].forEach(removeFolder));
+    await using _rival = open({ dir: used });
+    await using first = open({ dir: old, appendonly: false, enableProtectedConfigs: "yes" });
+    await using second = open({ handle: first.handle });
+    assert.throws(() => second.call("CONFIG", "SET", "dir", used), /process \d+ already uses/);
+    second.call("CONFIG", "SET", "dir", fresh);
+    assert.throws(() => open({ dir: fresh }), /DATA .* is in use/);
+    first.set("k", "v");
+    await second.close();
+    assert.throws(() => open({ dir: fresh }), /DATA .* is in use/);
+    await open({ dir: old }).close();
+  });
+
   test("keeps other processes out, and takes over from one that was killed", async () => {
     const dir = temporaryFolder();
     const source = `

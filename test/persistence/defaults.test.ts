@@ -117,7 +117,41 @@ describe("the default save points", { ...needsOurs(), ...needsPosix("signals") }
     assert.deepEqual(readdirSync(dir).sort(), ["dump.rdb", "other.rdb"]);
   });
 
-  test("nor does one that cannot write its folder", async (t) => {
+  test("CONFIG SET takes the locks of the files that it names, and frees the others", async (t) => {
+    const [dir, elsewhere] = [folder(t), folder(t)];
+    const options = { "enable-protected-configs": "yes", threads: 2 };
+    const servers = [
+      await start(dir, { ...DEFAULT_SAVE, ...options, appendonly: "yes" }),
+      await start(dir, { ...options, save: "" }),
+    ];
+    const clients = await Promise.all(servers.map((server) => server.connect()));
+    const set = (n: number, ...words: string[]): Promise<string> =>
+      say(clients[n]!, "CONFIG", "SET", ...words);
+    const usedBy = (n: number): RegExp =>
+      new RegExp(`^-ERR CONFIG SET failed .* process ${servers[n]!.pid} already uses `);
+    assert.match(await set(1, "save", "900 1", "timeout", "77"), usedBy(0));
+    assert.doesNotMatch(await say(clients[1]!, "CONFIG", "GET", "save", "timeout"), /900|77/);
+    assert.match(await set(1, "appendonly", "yes"), usedBy(0));
+    assert.equal(await set(1, "save", "900 1", "dbfilename", "other.rdb"), "+OK");
+    assert.match(await set(0, "dbfilename", "other.rdb"), usedBy(1));
+    assert.equal(await set(1, "dir", elsewhere, "dbfilename", "dump.rdb"), "+OK");
+    assert.match(await set(1, "dir", dir), usedBy(0));
+    const { stderr } = await runZeroHop(commandLine({ dir: elsewhere, port: "auto" }));
+    assert.match(stderr, new RegExp(`process ${servers[1]!.pid} already saves`));
+    assert.equal(await set(0, "save", ""), "+OK");
+    assert.equal(await set(1, "dir", dir), "+OK");
+    assert.deepEqual(readdirSync(elsewhere), []);
+    // A lock that is about to be freed does not keep its own server out.
+    const toggle = ["", "60 1"].map((points) => ["CONFIG", "SET", "save", points]);
+    const read = ["CONFIG", "GET", "save"];
+    const replies = await clients[1]!.pipeline([["MULTI"], ...toggle, read, ["EXEC"]]);
+    assert.match(String(replies.at(-1)!.raw), /^\*3\s+\+OK\s+\+OK\s.*60 1/s);
+    assert.match(await set(0, "save", "900 1"), usedBy(1));
+    for (const server of servers) await server.stop();
+    assert.deepEqual(readdirSync(dir).sort(), ["appendonlydir", "dump.rdb"]);
+  });
+
+  test("a server that cannot write its folder does not start", async (t) => {
     const dir = folder(t);
     chmodSync(dir, 0o555);
     const words = [await executable(), ...commandLine({ dir, port: "auto" })];

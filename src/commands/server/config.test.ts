@@ -21,6 +21,7 @@ class Desk {
 
   constructor(isLocal = true) {
     const settings = {
+      claimFiles: (): null => null,
       publishConfig: (changes: Change[]): void => {
         this.published.push(changes);
         this.config.apply(changes);

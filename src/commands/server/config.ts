@@ -2,6 +2,7 @@
 
 import type { Args } from "../../base/args.ts";
 import { type Change, setError, splitAtBlanks } from "../../config/config.ts";
+import { concernsFiles } from "../../config/keeping.ts";
 import { concernsOomScore } from "../../config/oom-score.ts";
 import { rewriteConfig } from "../../config/rewrite.ts";
 import { findDirective } from "../../config/table.ts";
@@ -10,7 +11,7 @@ import { oldSubcommandError } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, multiple, str } from "../core/grammar.ts";
 import { helpCommand } from "../core/help.ts";
-import type { ListenEndpoint } from "../core/hosts/server.ts";
+import type { FileClaim, ListenEndpoint, ListenError } from "../core/hosts/server.ts";
 import type { Server, Session } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
 
@@ -95,21 +96,30 @@ function placeOf({ config, tcpPort }: Server, changes: readonly Change[]): Liste
     : { port, tlsPort, bind: null };
 }
 
-/** Applies the changes, and replies, only once the server listens on the new endpoint. */
-function moveThere(session: Session, place: ListenEndpoint, changes: Change[]): void {
+/**
+ * Replies once the server has the locks of its files. If it is to listen elsewhere, the changes are
+ * applied only when it does.
+ */
+function applyAndWait(
+  session: Session,
+  changes: Change[],
+  place: ListenEndpoint | null,
+  claim: FileClaim | null,
+): void {
   const { server } = session;
   const answer = session.hold();
-  server.services.process.listenOn(place, (error) =>
-    answer((reply) => {
-      if (error === null) {
-        publish(server, changes);
-        reply.ok();
-      } else {
-        if (concernsOomScore(changes)) server.services.settings.setOomScore([]);
-        reply.error(setError(error.directive, error.reason));
-      }
-    }),
-  );
+  const moved = (error: ListenError | null): void => {
+    if (error === null) publish(server, changes);
+    else if (concernsOomScore(changes)) server.services.settings.setOomScore([]);
+    const end = (): void =>
+      answer((reply) =>
+        error === null ? reply.ok() : reply.error(setError(error.directive, error.reason)),
+      );
+    if (claim === null) end();
+    else claim.end(end);
+  };
+  if (place === null) moved(null);
+  else server.services.process.listenOn(place, moved);
 }
 
 function publish(server: Server, changes: Change[]): void {
@@ -154,7 +164,8 @@ const CONFIG_SET: CommandSpec = {
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
   history: [["7.0.0", "Sets several directives at once."]],
   hidden: secretValues,
-  differs: "With shard owners, bind needs a restart.",
+  differs:
+    "With shard owners, bind needs a restart. A change to files that another server writes is refused.",
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const { server } = session;
@@ -172,9 +183,16 @@ const CONFIG_SET: CommandSpec = {
       reply.error(error);
       return;
     }
+    const ofFiles = changes.find(concernsFiles);
+    const claim = ofFiles === undefined ? null : server.services.settings.claimFiles(changes);
+    if (typeof claim === "string") {
+      if (concernsOomScore(changes)) server.services.settings.setOomScore([]);
+      reply.error(setError(ofFiles!.name, claim));
+      return;
+    }
     const place = placeOf(server, changes);
-    if (place !== null) {
-      moveThere(session, place, changes);
+    if (place !== null || claim !== null) {
+      applyAndWait(session, changes, place, claim);
       return;
     }
     if (changes.length > 0) publish(server, changes);

@@ -26,6 +26,7 @@ import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { OFFSET } from "../../replication/waits.ts";
 import { CLOSING, LOG_FAILS } from "../../server/dispatch/gate.ts";
+import { FileLocks } from "../../server/file-locks.ts";
 import {
   type Answer,
   LISTEN,
@@ -65,6 +66,7 @@ const STILL_SWITCHING = "DATA The store could not be saved: a thread is switchin
 
 export type NodeHandle = CallHost & {
   readonly members: Members;
+  fileLocks: FileLocks | null;
   /** Releases the resources of threads that have ended. */
   reap(): void;
   /** The nodes of all of this thread's handles of the store. */
@@ -141,11 +143,11 @@ export class StoreNode {
 
   /** Keeps other stores out of the folder while this handle is open, where the system can. */
   lockDir(joins: boolean): void {
-    const { config } = this.handle.server.context;
-    if (config.text("dbfilename") === "" && !config.appendOnly) return;
+    const { config, status } = this.handle.server.context;
     try {
-      const locks = lockFilesSync(config, { ownsDir: true, joins });
-      this.releases.push(() => locks.release());
+      const locks = new FileLocks("store", status.runId);
+      lockFilesSync(config, locks, joins);
+      this.handle.fileLocks = locks;
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       if (!(error instanceof LockedError))
@@ -524,6 +526,8 @@ export class StoreNode {
   close(): void {
     this.life.close();
     this.tasks.clear();
+    this.handle.fileLocks?.release();
+    this.handle.fileLocks = null;
     for (const release of this.releases.splice(0)) release();
   }
 }

@@ -13,6 +13,7 @@ import {
   HOLDING,
   hasEntry,
   isGone,
+  isSameHolder,
   lockNames,
   lockServer,
   newLockName,
@@ -42,10 +43,15 @@ const PROBE = `
     const peer = require("node:net").connect({ path }, tell).on("error", tell);
   });`;
 
-/** With `joins`, the caller shares a lock that its store holds already. */
-export function lockFolderSync(path: string, what: string, joins: boolean): FolderLock {
+/** With `joins`, the caller shares a lock that its node holds already. */
+export function lockFolderSync(
+  path: string,
+  what: string,
+  joins: boolean,
+  runId: string,
+): FolderLock {
   const folder = resolve(path);
-  const own = newLockName(what);
+  const own = newLockName(what, runId);
   const { close, server } = lockServer(folder, own, (peer) => peer.end(`${HOLDING}\n`));
   const isIntact = (): boolean => hasEntry(folder, own);
   let holder: Holder | undefined;
@@ -66,7 +72,7 @@ export function lockFolderSync(path: string, what: string, joins: boolean): Fold
     return { kind: "held", release: close, isIntact, ignored };
   close();
   // A rival that connected between bind and listen has taken the entry for a leftover.
-  if (holder === undefined) return lockFolderSync(folder, what, joins);
+  if (holder === undefined) return lockFolderSync(folder, what, joins, runId);
   return { kind: "used", processId: processIdOf(holder.name), doubt: holder.doubt };
 }
 
@@ -74,7 +80,7 @@ type Holder = { name: string; doubt: string | undefined };
 
 /** Another lock that somebody listens on. Removes those of ended processes. */
 function holderOf(folder: string, what: string, own: string): Holder | undefined {
-  const rivals = lockNames(folder, what).filter((name) => name !== own);
+  const rivals = lockNames(folder, what).filter((name) => !isSameHolder(name, own));
   if (rivals.length === 0) return undefined;
   // A thread takes 20 ms to start, so this one also clears the way for the caller's next lock.
   const names = [...rivals, ...otherLockNames(folder, rivals)];

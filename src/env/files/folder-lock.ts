@@ -62,9 +62,10 @@ export async function lockFolder(
   path: string,
   what = "zerohop",
   serve: (peer: LineSocket) => void = (peer) => peer.end(),
+  runId?: string,
 ): Promise<FolderLock> {
   const folder = resolve(path);
-  const own = newLockName(what);
+  const own = newLockName(what, runId);
   let isHeld = false;
   let lock: HeldLock | undefined;
   let ignored: string[];
@@ -80,7 +81,7 @@ export async function lockFolder(
       if (other.isHolding || other.name < own) {
         lock.release();
         const holder = other.isHolding ? other.name : await awaitWinner(folder, what);
-        if (holder === null) return await lockFolder(folder, what, serve);
+        if (holder === null) return await lockFolder(folder, what, serve, runId);
         return {
           kind: "used",
           processId: processIdOf(holder),
@@ -98,7 +99,7 @@ export async function lockFolder(
   // A rival that connected between bind and listen has taken the entry for a leftover.
   if (!lock.isIntact()) {
     lock.release();
-    return lockFolder(folder, what, serve);
+    return lockFolder(folder, what, serve, runId);
   }
   isHeld = true;
   return { ...lock, ignored };

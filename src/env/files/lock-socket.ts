@@ -28,8 +28,14 @@ const AGE_ERROR_MS = 2000;
 export const LOOKING = "looking";
 export const HOLDING = "holding";
 
-export function newLockName(what: string): string {
-  return `${what}.lock.${process.pid}.${randomHex(6)}`;
+/** The locks of one node begin with the same digits of its `runId`, which is in hex. */
+export function newLockName(what: string, runId: string = randomHex(3)): string {
+  return `${what}.lock.${process.pid}.${runId.slice(0, 6)}${randomHex(3)}`;
+}
+
+/** Whether two entries of one lock belong to the same node. */
+export function isSameHolder(name: string, other: string): boolean {
+  return name.slice(0, -6) === other.slice(0, -6);
 }
 
 export function processIdOf(name: string): string {

@@ -34,7 +34,7 @@ export type GroupOptions = {
 /** One thread's scheduler and devices. */
 export type ThreadWorld = Pick<ThreadHost, "after" | "devices" | "soon">;
 
-export type GroupHost = Pick<ThreadHost, "log" | "shutdown" | "sleep"> & {
+export type GroupHost = Pick<ThreadHost, "fileLocks" | "log" | "shutdown" | "sleep"> & {
   readonly subsystems: Subsystems;
   readonly waiting: Waiting;
   /** By thread. */
@@ -130,9 +130,10 @@ export class ThreadGroup {
 
   private threadHost(thread: number, bus: Bus): ThreadHost {
     const { coordinator, host, servers } = this;
-    const { log, shutdown, sleep, worlds } = host;
+    const { fileLocks, log, shutdown, sleep, worlds } = host;
     return {
       ...worlds[thread]!,
+      fileLocks,
       log,
       shutdown,
       sleep,

@@ -4,6 +4,7 @@ import type { OomScoreFile } from "../../env/process/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
 import type { ContextParts } from "../context.ts";
+import type { FileLocks } from "../file-locks.ts";
 import type { Hosting } from "../hosting.ts";
 import type { MakePersistence, MakeStoreReader, PersistenceParts } from "../persistence.ts";
 import type { MakeReplication } from "../replication.ts";
@@ -29,6 +30,10 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     readonly hosting?: Hosting;
     /** False in an embedded store that has lost the handle that writes the append-only file. */
     canLog?(): boolean;
+    /** The node's file locks, if this thread holds them. */
+    readonly fileLocks?: FileLocks | null | undefined;
+    /** Set if the main thread holds them. Calls back once they match the configuration. */
+    moveMainLocks?(done: () => void): void;
     /**
      * Set if the heap's first chunk may be replaced to free its memory. That works only if the host
      * keeps no permanent reference to the chunk.

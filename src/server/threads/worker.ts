@@ -82,7 +82,7 @@ import { Topology } from "../../topology/slot-map.ts";
 import type { SessionPipe } from "../session/moves.ts";
 import type { RelayedClient } from "./accepting/relayed-clients.ts";
 import { Bus, type BusMessage } from "./control/bus.ts";
-import type { Question } from "./control/rpc.ts";
+import { FOLLOW_FILES, type Question } from "./control/rpc.ts";
 import type {
   ThreadOrder,
   ThreadServe,
@@ -608,6 +608,10 @@ class WorkerThread implements ThreadHost {
     return startStoreReader(start, store, (error) =>
       this.log("warning", `A snapshot goes on without a thread of its own: ${errorText(error)}`),
     );
+  }
+
+  moveMainLocks(done: () => void): void {
+    this.server!.main.ask(FOLLOW_FILES, null, done);
   }
 
   askMain(question: Question): void {

@@ -6,12 +6,22 @@ import type { Usage } from "../../../env/process/usage.ts";
 import type { HotKeyTracking } from "../../../observe/hot-keys.ts";
 import type { CommandInfo } from "../catalog.ts";
 
+export type FileClaim = {
+  /** The changes are published or given up. Calls back once only the needed locks are held. */
+  end(done: () => void): void;
+};
+
 /** Settings that every thread shares. A change holds for the next command on any of them. */
 export type SettingsHost = {
   /** This is an embedded store, whose calls return without waiting for the network. */
   readonly isEmbedded: boolean;
   /** False in an embedded store that has lost the handle that writes the append-only file. */
   canLog(): boolean;
+  /**
+   * Locks the files that the node would write after these changes. Returns the reason if another
+   * node has one, and null if this node locks no files.
+   */
+  claimFiles(changes: readonly Change[]): FileClaim | string | null;
   publishConfig(changes: Change[]): void;
   /** Makes the kernel's score what the configuration says with these changes; null, or why not. */
   setOomScore(changes: readonly Change[]): string | null;

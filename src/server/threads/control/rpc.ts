@@ -24,6 +24,8 @@ export type Topic<Question, Answer> = {
 
 /** To main: moves the plain port's listener; see `ProcessHost.listenOn`. */
 export const LISTEN: Topic<ListenEndpoint, ListenError | null> = { name: "listen" };
+/** To main: makes its file locks those of the current configuration. */
+export const FOLLOW_FILES: Topic<null, null> = { name: "follow-files" };
 
 export type Question = {
   readonly number: number;

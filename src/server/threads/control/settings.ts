@@ -6,8 +6,9 @@
 import type { Users } from "../../../acl/users.ts";
 import { slotsIn } from "../../../base/slot-ranges.ts";
 import { NO_ID, type ReplicationView } from "../../../commands/core/hosts/replication.ts";
-import type { SettingsHost } from "../../../commands/core/hosts/server.ts";
+import type { FileClaim, SettingsHost } from "../../../commands/core/hosts/server.ts";
 import type { Change, Config } from "../../../config/config.ts";
+import { concernsFiles } from "../../../config/keeping.ts";
 import { applyOomScore } from "../../../config/oom-score.ts";
 import { readThresholds } from "../../../config/thresholds.ts";
 import { adoptTls, readTls } from "../../../config/tls.ts";
@@ -32,6 +33,7 @@ import {
   STALE,
   SYNC_REPLICAS,
 } from "../../dispatch/gate.ts";
+import { FileLocks } from "../../file-locks.ts";
 import type { Hosting } from "../../hosting.ts";
 import type { SessionRegistry } from "../../session/registry.ts";
 import type { Housekeeping } from "../housekeeping/housekeeping.ts";
@@ -48,6 +50,8 @@ export type SettingsParts = {
   readonly hosting: Pick<Hosting, "hasDirectCalls">;
   readonly host: {
     canLog?(): boolean;
+    readonly fileLocks?: FileLocks | null | undefined;
+    moveMainLocks?(done: () => void): void;
     readonly oomScore: OomScoreFile;
     soon(run: () => void): void;
   };
@@ -165,7 +169,9 @@ export class ThreadSettings implements SettingsHost {
   }
 
   private applyConfig(changes: Change[]): void {
-    this.parts.context.config.apply(changes);
+    const { context, host } = this.parts;
+    context.config.apply(changes);
+    if (changes.some(concernsFiles)) host.fileLocks?.follow(context.config);
     if (changes.some(({ name }) => name === "requirepass")) this.passwordChanged();
     this.configChanged();
   }
@@ -354,6 +360,26 @@ export class ThreadSettings implements SettingsHost {
 
   private publish(entry: ControlEntry): void {
     this.parts.context.controlLog.publish(entry);
+  }
+
+  claimFiles(changes: readonly Change[]): FileClaim | string | null {
+    const { context, host } = this.parts;
+    const locks = host.moveMainLocks
+      ? new FileLocks("server", context.status.runId)
+      : host.fileLocks;
+    const claim = locks?.claim(context.config, changes) ?? null;
+    if (claim === null || typeof claim === "string") return claim;
+    for (const warning of claim.warnings) context.log("warning", warning);
+    return {
+      end(done) {
+        const release = (): void => {
+          claim.release();
+          done();
+        };
+        if (host.moveMainLocks) host.moveMainLocks(release);
+        else release();
+      },
+    };
   }
 
   publishConfig(changes: Change[]): void {

@@ -43,6 +43,7 @@ import { ThreadLoads } from "../../../observe/thread-loads.ts";
 import type { TopologyNode } from "../../../topology/slot-map.ts";
 import { LOADING } from "../../dispatch/gate.ts";
 import { killLateReads, scriptRunOn } from "../../dispatch/running-script.ts";
+import type { FileLocks } from "../../file-locks.ts";
 import { Acceptor } from "../accepting/acceptor.ts";
 import type { Connected } from "../accepting/listeners.ts";
 import { bindAll } from "../accepting/listeners.ts";
@@ -51,7 +52,7 @@ import { StrandedClients } from "../accepting/stranded-clients.ts";
 import type { BusMessage } from "../control/bus.ts";
 import type { ControlEntry } from "../control/control-entry.ts";
 import { ControlHistory } from "../control/control-history.ts";
-import { LISTEN } from "../control/rpc.ts";
+import { FOLLOW_FILES, LISTEN } from "../control/rpc.ts";
 import type { ThreadOrder, ThreadServe, ToSupervisor } from "../control/worker-messages.ts";
 import { Balancer } from "../scaling/balancer.ts";
 import type { ScalingPolicy } from "../scaling/scaler.ts";
@@ -86,6 +87,7 @@ export type Plan = {
   config: Config;
   shared: SharedState;
   chunks: Chunks;
+  locks: FileLocks;
   threadUrl: URL;
   /**
    * With `threads auto`, the policy that sets the number of threads every `ms`. If null, all
@@ -212,12 +214,22 @@ export class Supervisor {
       runDirectly: (job, done) => this.runDirectly(job, done),
     });
     this.shutdown = this.openShutdown();
-    this.coordinator.rpcServer.on(LISTEN, (endpoint, done) => this.acceptor.move(endpoint, done));
+    this.answerThreads();
     this.watchdog = new Watchdog(new Int32Array(plan.shared.control), (text) =>
       this.log("warning", text),
     );
     const log = (text: string): void => this.log("warning", text);
     this.stranded = plan.member && new StrandedClients({ ...plan, relayed, nowMs, log });
+  }
+
+  private answerThreads(): void {
+    const { rpcServer } = this.coordinator;
+    rpcServer.on(LISTEN, (endpoint, done) => this.acceptor.move(endpoint, done));
+    rpcServer.on(FOLLOW_FILES, (_, done) => {
+      this.drainChannel();
+      this.plan.locks.follow(this.config);
+      done(null);
+    });
   }
 
   private openShutdown(): ShutdownSequence {

@@ -1,0 +1,159 @@
+/**
+ * The locks that keep other nodes away from a node's files. A server's main thread holds them, and
+ * so does each handle of a store.
+ *
+ * They follow CONFIG SET. The command's thread first claims the new ones, and keeps them until the
+ * holders have seen the change, so the files are never written without their lock.
+ */
+import { fromBinary, toBinary } from "../base/bytes.ts";
+import { type Change, Config } from "../config/config.ts";
+import { keepsIdentity, savesSnapshots } from "../config/keeping.ts";
+import { hasAddress } from "../env/files/folder-address.ts";
+import { type FolderLock, lockPlace } from "../env/files/folder-lock.ts";
+import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
+
+export type WantedLock = {
+  readonly folder: string;
+  /** Tells the locks of one folder apart. Earlier releases use the same names. */
+  readonly name: string;
+  /** What the lock protects. */
+  readonly path: string;
+  /** Why the node does not start. */
+  refusal(processId: string): string;
+  warning(error: string): string;
+};
+
+const DIR_LOCK = "zerohop";
+
+/** The remedy for a server that cannot have its snapshot file. */
+export const SAVE_ELSEWHERE = 'Choose another folder with --dir, or keep nothing with --save ""';
+
+function dirLock(config: Config, mode: string, name: string): WantedLock {
+  return {
+    folder: fromBinary(config.dir),
+    name,
+    path: config.dir,
+    refusal: (processId) =>
+      `Sorry, the directory ${config.dir} is already used by a different server with ${mode} ` +
+      `(process ${processId}). Please make sure that different servers use different directories (dir).`,
+    warning: (error) =>
+      `dir ${config.dir} cannot be locked: ${error}. No other server with ${mode} may use it.`,
+  };
+}
+
+function clusterFileLock(config: Config): WantedLock {
+  const path = config.text("cluster-config-file");
+  return {
+    ...lockPlace(fromBinary(config.host.resolvePath(config.dir, path))),
+    path,
+    refusal: () =>
+      `Sorry, the cluster configuration file ${path} is already used by a different Redis Cluster ` +
+      "node. Please make sure that different nodes use different cluster configuration files.",
+    warning: (error) => `${path} cannot be locked: ${error}. No other node may use it.`,
+  };
+}
+
+function snapshotLock(config: Config): WantedLock {
+  const name = config.text("dbfilename");
+  const path = config.host.resolvePath(config.dir, name);
+  return {
+    folder: fromBinary(config.dir),
+    name: fromBinary(name),
+    path,
+    refusal: (processId) => `process ${processId} already saves to ${path}. ${SAVE_ELSEWHERE}`,
+    warning: (error) => `${path} cannot be locked: ${error}. No other server may save to it.`,
+  };
+}
+
+/** A folder's server locks its `dir` whatever it keeps there, and a store if it keeps anything. */
+export type NodeKind = "server" | "folder" | "store";
+
+function keyOf({ folder, name }: WantedLock): string {
+  return `${folder}\0${name}`;
+}
+
+export class FileLocks {
+  /** One for each lock that the system cannot provide, or cannot check. */
+  readonly warnings: string[] = [];
+  /** Tells this node's locks from its rivals'. */
+  readonly runId: string;
+  private readonly kind: NodeKind;
+  private readonly releases: Map<string, () => void> = new Map();
+
+  constructor(kind: NodeKind, runId: string) {
+    this.kind = kind;
+    this.runId = runId;
+  }
+
+  wantedFor(config: Config): WantedLock[] {
+    if (this.kind === "store" && config.text("dbfilename") === "" && !config.appendOnly) return [];
+    const locks: WantedLock[] = [];
+    // Two servers with one identity would be one node with two addresses.
+    if (keepsIdentity(config)) {
+      locks.push(dirLock(config, config.owners > 0 ? "shard-owners" : "quorum-peers", DIR_LOCK));
+    } else if (this.kind !== "server" || hasAddress(fromBinary(config.dir)))
+      locks.push(dirLock(config, "files", DIR_LOCK));
+    if (config.flag("cluster-enabled")) locks.push(clusterFileLock(config));
+    // A rewrite by one server would remove the file that the other one still appends to.
+    if (config.appendOnly) {
+      const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
+      const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : fromBinary(file);
+      if (locks.every((lock) => lock.name !== name))
+        locks.push(dirLock(config, "appendonly", name));
+    }
+    if (savesSnapshots(config)) {
+      const lock = snapshotLock(config);
+      if (locks.every(({ name }) => name !== lock.name)) locks.push(lock);
+    }
+    return locks;
+  }
+
+  add(wanted: WantedLock, lock: Exclude<FolderLock, { kind: "used" }>): void {
+    if (lock.kind === "impossible") {
+      this.warnings.push(wanted.warning(lock.error));
+      return;
+    }
+    this.releases.set(keyOf(wanted), lock.release);
+    for (const path of lock.ignored ?? [])
+      this.warnings.push(`Ignoring the lock ${toBinary(path)}, which its file system cannot open.`);
+  }
+
+  /** Returns the further locks that the changes need, or the reason why one cannot be had. */
+  claim(config: Config, changes: readonly Change[]): FileLocks | string {
+    const next = new Config(config.host);
+    next.apply([...config.changes(), { name: "dir", text: config.dir }, ...changes]);
+    const held = this.wantedFor(config).map(keyOf);
+    const claim = new FileLocks(this.kind, this.runId);
+    for (const wanted of this.wantedFor(next)) {
+      if (held.includes(keyOf(wanted))) continue;
+      const lock = lockFolderSync(wanted.folder, wanted.name, false, this.runId);
+      if (lock.kind === "used") {
+        claim.release();
+        const doubt = lock.doubt === undefined ? "" : `. ${toBinary(lock.doubt)}`;
+        return `process ${lock.processId} already uses ${wanted.path}${doubt}`;
+      }
+      claim.add(wanted, lock);
+    }
+    return claim;
+  }
+
+  /** After a change: shares the locks of its claim, and frees those that `config` does not need. */
+  follow(config: Config): void {
+    const wanted = new Map(this.wantedFor(config).map((lock) => [keyOf(lock), lock]));
+    for (const [key, { folder, name }] of wanted) {
+      if (this.releases.has(key)) continue;
+      const lock = lockFolderSync(folder, name, true, this.runId);
+      if (lock.kind === "held") this.releases.set(key, lock.release);
+    }
+    for (const [key, release] of this.releases) {
+      if (wanted.has(key)) continue;
+      this.releases.delete(key);
+      release();
+    }
+  }
+
+  release(): void {
+    for (const release of this.releases.values()) release();
+    this.releases.clear();
+  }
+}
