@@ -22,8 +22,10 @@ export function forgetDrop(thread: StoreThread): void {
 
 function closeWhenIdle(thread: StoreThread): void {
   if (!thread.isOpen) return;
-  // Listeners, connections, subscriptions, waiting calls and a primary still use the store.
-  if (thread.endings.size > 0 || thread.server.context.replication.primary !== null) {
+  const { config, replication } = thread.server.context;
+  const isBackup = replication.primary !== null && config.text("dbfilename") !== "";
+  // Listeners, connections, subscriptions and waiting calls still use the store.
+  if (thread.endings.size > 0 || isBackup) {
     thread.node.tasks.after(RETRY_MS, () => closeWhenIdle(thread));
     return;
   }

@@ -4,7 +4,8 @@
  *
  * File times can only show that the log is the later file. Redis saves its last snapshot after its
  * last write to the log, and a copy of the folder has new times. So where the times leave a doubt,
- * both files are loaded and their data is compared.
+ * both files are loaded and their data is compared. So they are if the snapshot is not the one that
+ * the log's node left, as after a backup was restored.
  */
 import { latin1Bytes } from "../base/bytes.ts";
 import type { Config } from "../config/config.ts";
@@ -16,6 +17,7 @@ import { AppendOnly } from "./aof/append-only.ts";
 import type { LogFiles } from "./aof/log-files.ts";
 import { FOLDER, keepSnapshot } from "./kept-files.ts";
 import type { JournalDeps } from "./log/journal-deps.ts";
+import { isForeignSnapshot } from "./snapshot/own-snapshot.ts";
 import { emptyStore } from "./snapshot/rdb-file.ts";
 import { SnapshotFile } from "./snapshot/snapshot-file.ts";
 import { HEAD_BYTES, type Origin, originOf } from "./snapshot/snapshot-origin.ts";
@@ -49,10 +51,11 @@ export function checkIgnoredSnapshot(parts: JournalDeps, log: LogFiles, done: Do
       // In a copied folder, the snapshot's time never lies between those of the log's files.
       const isBetween = base.modifiedMs < snapshot.modifiedMs && snapshot.modifiedMs < lastWriteMs;
       const isLogLater = isBetween || (predatesBase && snapshot.modifiedMs <= lastWriteMs);
-      if (snapshot.hadLog || isLogLater || lastWriteMs === 0) done(null);
+      const isRestored = refusesSnapshot(parts) && isForeignSnapshot(config, lastWriteMs);
+      if (((snapshot.hadLog || isLogLater) && !isRestored) || lastWriteMs === 0) done(null);
       else if (!refusesSnapshot(parts)) warnOfSnapshot(parts, done);
       else {
-        new Comparison(parts, log).run(predatesBase, (difference) =>
+        new Comparison(parts, log).run(predatesBase && !isRestored, (difference) =>
           done(difference === null ? null : conflict(parts, difference)),
         );
       }
@@ -208,12 +211,15 @@ class Comparison {
     const { services, store } = this.parts.context;
     const all = new Digest();
     for (const { text } of services.functions.libraries()) all.add(latin1Bytes(text));
+    for (const { definition } of services.indexes.catalog.all)
+      all.add(latin1Bytes(definition.name));
     for (const db of store.databases) {
       if (!db.tables.hasKeys()) continue;
       eachKey(db, (p) => {
         const expiryMs = db.expiryOf(p);
         if (expiryMs !== 0 && expiryMs <= this.nowMs) return;
         const digest = keyDigest(db, p);
+        db.typeOf(p).digestRest?.(db, p, digest);
         digest.add(latin1Bytes(`${db.index} ${expiryMs}`));
         all.add(digest.bytes);
       });

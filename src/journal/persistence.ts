@@ -24,6 +24,7 @@ import { ALONE_LINE, NoteReader, PositionNotes } from "./position-notes.ts";
 import type { Locate } from "./saved-position.ts";
 import { setDatasetAside } from "./set-aside.ts";
 import { Shutdown } from "./shutdown.ts";
+import { noteOwnSnapshot } from "./snapshot/own-snapshot.ts";
 import { emptyStore } from "./snapshot/rdb-file.ts";
 import { removeUnfinishedBases } from "./snapshot/save-job.ts";
 import { SnapshotFile } from "./snapshot/snapshot-file.ts";
@@ -72,6 +73,7 @@ export class FilePersistence implements Persistence {
     settings.updateSlowPath();
     const end: Done = (problem) => {
       if (problem === null) {
+        noteOwnSnapshot(context.config, context.store.clock.unixMs);
         prepare();
         settings.setReason(LOADING, false);
       }

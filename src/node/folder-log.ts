@@ -38,6 +38,12 @@ function isBaseAlone(dir: string, manifest: string): boolean {
   return hasPart(".base.rdb") && !hasPart(".incr.aof");
 }
 
+/** Whether a node has logged its writes in `dir`. */
+export function hasLog(config: Config): boolean {
+  const [dir, manifest] = [fromBinary(config.dir), manifestPath(config)];
+  return exists(dir, manifest) && !isBaseAlone(dir, manifest);
+}
+
 /** The snapshot was written after every file of the log with this manifest. */
 function isSnapshotNewer(config: Config, manifest: string): boolean {
   const dir = fromBinary(config.dir);

@@ -12,6 +12,7 @@ import { freePort } from "../support/ports.ts";
 import { LISTED_RELEASES } from "../support/releases.ts";
 import { RespClient } from "../support/resp.ts";
 import { runZeroHop, startZeroHop } from "../support/servers.ts";
+import { has } from "./sample-data.ts";
 import { checkAnswers, DIR, folder, restore, scenes, storedText } from "./scenes.ts";
 
 const built: typeof zerohop = createRequire(await executable())("./index.cjs");
@@ -66,6 +67,9 @@ describe("a store's folder", needsOurs(), () => {
           await store.close();
         }
       }
+      const other = { dir: restore(scene.nodes[0]!.files, folder(t)), dbfilename: "other.rdb" };
+      if (has(version, "notes beside the log"))
+        assert.throws(() => built.open(other), /has the data of dump\.rdb/);
     });
   }
 });

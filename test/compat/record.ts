@@ -122,7 +122,12 @@ test("store", async (t) => {
   const answers = await sample.answers(client);
   client.close();
   await store.close();
-  save("store", { answers, nodes: [{ files: pack(dir) }] });
+  const files = pack(dir);
+  if (has(version, "notes beside the log")) {
+    for (const note of ["dbfilename", "snapshot"])
+      assert.ok(`appendonlydir/appendonly.aof.${note}` in files, note);
+  }
+  save("store", { answers, nodes: [{ files }] });
 });
 
 test("folder", { skip: !has(version, "folder") }, async (t) => {

@@ -13,7 +13,7 @@ const FIRST_RELEASE: Readonly<Record<string, string>> = {
   ...{ "MBbloom--": "0.5.0", MBbloomCF: "0.5.0", "CMSk-TYPE": "0.5.0" },
   ...{ "TopK-TYPE": "0.5.0", "TDIS-TYPE": "0.5.0" },
   ...{ "TSDB-TYPE": "0.7.0", array: "0.7.0", vectorset: "0.7.0", "spanning indexes": "0.7.0" },
-  ...{ "planned stops": "0.9.0", "client addresses": "0.11.0" },
+  ...{ "planned stops": "0.9.0", "client addresses": "0.11.0", "notes beside the log": "0.12.0" },
 };
 
 const WRITES_BYTES_MAX = 10_000;

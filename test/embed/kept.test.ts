@@ -1,6 +1,14 @@
 /** A store with a folder keeps each call that has returned, and a dropped store is freed. */
 import assert from "node:assert/strict";
-import { copyFileSync, existsSync, readdirSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  cpSync,
+  existsSync,
+  readdirSync,
+  renameSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { open, openReplica, type StoreOptions } from "../../src/entries/index.ts";
@@ -17,7 +25,7 @@ function folder(t: TestContext): string {
 }
 
 function run(source: string, ...flags: string[]): Promise<RunResult> {
-  const head = `import { open } from ${JSON.stringify(STORE_URL)};\n`;
+  const head = `import { open, openReplica } from ${JSON.stringify(STORE_URL)};\n`;
   return runProgram(process.execPath, [...flags, "--input-type=module", "--eval", head + source]);
 }
 
@@ -111,6 +119,88 @@ describe("open({ dir })", () => {
     assert.equal(visit({ dir }), 4);
   });
 
+  for (const keepsTime of [false, true]) {
+    const how = keepsTime ? "moved" : "copied";
+    test(`refuses to ignore a backup of a logging store that was ${how} there`, async (t) => {
+      const [dir, other, backups] = [folder(t), folder(t), folder(t)];
+      const backUp = (from: string, name: string): void =>
+        copyFileSync(path.join(from, "dump.rdb"), path.join(backups, name));
+      visit({ dir });
+      backUp(dir, "own");
+      for (let runs = 0; runs < 5; runs++) visit({ dir: other });
+      backUp(other, "foreign");
+      visit({ dir });
+      for (const name of ["own", "foreign"]) {
+        const [backup, snapshot] = [path.join(backups, name), path.join(dir, "dump.rdb")];
+        (keepsTime ? renameSync : copyFileSync)(backup, snapshot);
+        // The times of files advance in steps, and a snapshot's own time in seconds.
+        const seconds = Date.now() / 1000 + (keepsTime ? 0 : 1);
+        if (!keepsTime) utimesSync(snapshot, seconds, seconds);
+        assert.throws(() => open({ dir }), { code: "DATA", message: /only dump.rdb has/ }, name);
+      }
+      removeFolder(path.join(dir, "appendonlydir"));
+      assert.equal(visit({ dir }), 6);
+    });
+  }
+
+  test("refuses to ignore a backup beside a log that has never had a snapshot", async (t) => {
+    const [dir, backup] = [folder(t), folder(t)];
+    visit({ dir: backup });
+    await run(`open(${JSON.stringify({ dir })});`);
+    copyFileSync(path.join(backup, "dump.rdb"), path.join(dir, "dump.rdb"));
+    assert.throws(() => open({ dir }), { code: "DATA", message: /only dump.rdb has/ });
+  });
+
+  test("opens a copy of a folder whose log is ahead of its own snapshot", async (t) => {
+    const dir = folder(t);
+    visit({ dir });
+    await run(`const store = open(${JSON.stringify({ dir })});
+      store.incr("runs"); store.call("SAVE"); store.incr("runs");`);
+    for (const order of [-10, 10]) {
+      const copy = folder(t);
+      cpSync(dir, copy, { recursive: true, filter: (name) => !name.includes(".lock.") });
+      const seconds = Date.now() / 1000 + order;
+      utimesSync(path.join(copy, "dump.rdb"), seconds, seconds);
+      assert.equal(visit({ dir: copy }), 4);
+    }
+  });
+
+  test("counts consumer groups, a stream's last ID and indexes as data", async (t) => {
+    const writes = [
+      "XGROUP CREATE s other 0",
+      "XGROUP SETID s g 0",
+      "XACK s g 1-1",
+      "XCLAIM s g bob 0 1-1",
+      "XSETID s 9-9",
+      "FT.CREATE index SCHEMA n NUMERIC",
+    ];
+    for (const write of [...writes, "PING"]) {
+      const dir = folder(t);
+      const store = open({ dir });
+      store.call("XADD", "s", "1-1", "f", "v");
+      store.call("XGROUP", "CREATE", "s", "g", "0");
+      store.call("XREADGROUP", "GROUP", "g", "ada", "STREAMS", "s", ">");
+      await store.close();
+      const unsaved = open({ dir, save: "" });
+      unsaved.call(...(write.split(" ") as [string]));
+      await unsaved.close();
+      if (write === "PING") visit({ dir, appendonly: false });
+      else assert.throws(() => open({ dir, appendonly: false }), /only appendonlydir has/, write);
+    }
+  });
+
+  test("a replica continues a store's log, so the two can take turns in a folder", async (t) => {
+    const dir = folder(t);
+    await using primary = open();
+    const { url } = await primary.listen();
+    for (const runs of [10, 20]) {
+      visit({ dir });
+      primary.set("runs", runs);
+      await (await openReplica(url, { dir })).close();
+      assert.equal(visit({ dir }), runs + 1);
+    }
+  });
+
   test("a replica keeps only snapshots", async (t) => {
     const dir = folder(t);
     const primary = open();
@@ -155,6 +245,22 @@ describe("a store that the program drops", () => {
       "--expose-gc",
     );
     assert.equal(stderr + stdout, "true 1\ntrue 2\ntrue 3\ntrue\n");
+  });
+
+  test("closes itself as a replica too, unless it keeps a copy in a folder", async (t) => {
+    const { stdout, stderr } = await run(
+      `${head(folder(t))}
+      const primary = open();
+      const { url } = await primary.listen();
+      const replicas = () => Number(/connected_slaves:(\\d+)/.exec(primary.call("INFO"))[1]);
+      await (async () => void (await openReplica(url, { dir })))();
+      await (async () => void (await openReplica(url)))();
+      for (let n = 0; n < 400 && replicas() > 1; n++) await collect();
+      console.log(await stays(), replicas());
+      process.exit(0);`,
+      "--expose-gc",
+    );
+    assert.equal(stderr + stdout, "true 1\n");
   });
 
   test("stays open for the threads that may have its handle", async (t) => {

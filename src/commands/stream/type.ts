@@ -5,6 +5,7 @@ import { STREAM } from "../../structures/record.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";
 import { loadActiveTimes, saveActiveTimes } from "./active-times.ts";
 import { duplicateBlock, eachTextBlock, freeBlock } from "./block.ts";
+import { digestGroups } from "./digest-groups.ts";
 import { StreamEntries } from "./entries.ts";
 import { STREAM_MOVE_WALKS } from "./move-walks.ts";
 import { copyProducers, eachProducerBlock, freeProducers } from "./producers.ts";
@@ -73,6 +74,7 @@ export const STREAM_TYPE: ValueType = {
       }
     }
   },
+  digestRest: digestGroups,
   copy(db, from, shard) {
     const { heap } = db.store;
     const head = makeStream(heap, shard);

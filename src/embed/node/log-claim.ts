@@ -6,7 +6,7 @@
 import { fromBinary } from "../../base/bytes.ts";
 import type { Config } from "../../config/config.ts";
 import { exists } from "../../env/files/paths.ts";
-import { manifestPath } from "../../node/folder-log.ts";
+import { hasLog, manifestPath } from "../../node/folder-log.ts";
 import { StartError } from "../../node/start-error.ts";
 
 /** Within `dir`. */
@@ -18,6 +18,11 @@ function claimPath(config: Config): string {
 function claimOf(config: Config): string {
   const read = config.host.readFile(config.host.resolvePath(config.dir, claimPath(config)));
   return read.ok ? read.text : "";
+}
+
+/** Whether `dir` has a log that belongs to no other snapshot. */
+export function hasOwnLog(config: Config): boolean {
+  return hasLog(config) && ["", config.text("dbfilename")].includes(claimOf(config));
 }
 
 /** Throws a StartError if the log belongs to another snapshot. */

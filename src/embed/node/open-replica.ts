@@ -6,8 +6,10 @@ import { parseRedisUrl } from "../../base/redis-url.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
 import { realTime } from "../../env/real-time.ts";
 import { startThread } from "../open.ts";
+import { configOf } from "../options.ts";
 import { Store } from "../store.ts";
 import type { ReplicaOptions, StoreOptions } from "../types.ts";
+import { hasOwnLog } from "./log-claim.ts";
 
 const POLL_MS = 5;
 const TIMEOUT_MS = 10_000;
@@ -19,18 +21,18 @@ export async function openReplicaStore(
 ): Promise<Store> {
   const { name, reconnect, waitForSync = true, timeoutMs = TIMEOUT_MS, ...directives } = options;
   const primary = primaryOf(url);
-  const thread = startThread(
-    {
-      replicaName: name,
-      replReconnectMinMs: reconnect?.minMs,
-      replReconnectMaxMs: reconnect?.maxMs,
-      ...primary,
-      ...directives,
-      // The primary has the data, and only a snapshot lets a replica resume after a crash.
-      appendonly: directives.appendonly ?? false,
-    },
-    commands,
-  );
+  const settings: StoreOptions = {
+    replicaName: name,
+    replReconnectMinMs: reconnect?.minMs,
+    replReconnectMaxMs: reconnect?.maxMs,
+    ...primary,
+    ...directives,
+  };
+  // The primary has the data, and only a snapshot lets a replica resume after a crash. But a log
+  // that is there must stay current, since the next `open` loads it.
+  const appendonly =
+    settings.appendonly ?? (settings.dir !== undefined && hasOwnLog(configOf(settings)));
+  const thread = startThread({ ...settings, appendonly }, commands);
   const store = new Store(thread);
   const { context } = thread.server;
   for (const sinceMs = realTime.nowMs(); waitForSync; await realTime.sleep(POLL_MS)) {

@@ -2,6 +2,7 @@
 import {
   closeSync,
   existsSync,
+  fstatSync,
   mkdirSync,
   openSync,
   readdirSync,
@@ -47,11 +48,21 @@ export function modifiedMs(...parts: string[]): number {
 
 /** Up to `length` bytes from the start of a file; null if it cannot be read. */
 export function readHead(path: string, length: number): Uint8Array | null {
+  return readEnd(path, length, false);
+}
+
+/** Like `readHead`, from the end of a file. */
+export function readTail(path: string, length: number): Uint8Array | null {
+  return readEnd(path, length, true);
+}
+
+function readEnd(path: string, length: number, isTail: boolean): Uint8Array | null {
   let file: number | null = null;
   try {
     file = openSync(path, "r");
-    const head = new Uint8Array(length);
-    return head.slice(0, readSync(file, head));
+    const bytes = new Uint8Array(length);
+    const position = isTail ? Math.max(fstatSync(file).size - length, 0) : null;
+    return bytes.slice(0, readSync(file, bytes, 0, length, position));
   } catch {
     return null;
   } finally {

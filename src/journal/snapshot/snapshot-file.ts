@@ -19,6 +19,7 @@ import {
   notesAt,
 } from "../position-notes.ts";
 import { type Locate, positionOfAuxFields, writePosition } from "../saved-position.ts";
+import { forgetOwnSnapshot, noteOwnSnapshot } from "./own-snapshot.ts";
 import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, syncedAsConfigured } from "./rdb-file.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { type SavePlan, saveSnapshot, temporaryOf } from "./save-job.ts";
@@ -213,7 +214,10 @@ export class SnapshotFile {
   adopt(path: string): string | null {
     let problem: string | null = null;
     this.overtake();
+    const { config, store } = this.parts.context;
+    forgetOwnSnapshot(config);
     this.parts.lockedDisk.rename(path, this.path, (error) => (problem = error));
+    noteOwnSnapshot(config, store.clock.unixMs);
     return problem;
   }
 
@@ -241,7 +245,9 @@ export class SnapshotFile {
     const { config, files, log, store } = context;
     const began = store.clock.monotonicMs();
     if (!isBesideOther) files.set("saving_since", unixSeconds());
+    forgetOwnSnapshot(config);
     return (error) => {
+      noteOwnSnapshot(config, store.clock.unixMs);
       if (!isBesideOther) files.set("saving_since", 0);
       files.set("tried_at", unixSeconds());
       // An abandoned snapshot says nothing about the disk, so it does not stop writes.
