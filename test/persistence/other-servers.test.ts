@@ -69,6 +69,7 @@ describe("a snapshot with keys of other types", needsOurs(), () => {
   type Value = readonly [type: number, write: (to: RdbWriter) => void];
   const text = (to: RdbWriter, value: string): void =>
     to.string(Buffer.from(value), 0, value.length);
+  const MODULE_RECORD = 247;
   const STRING: Value = [0, (to) => text(to, "v")];
   const GRAPH: Value = [
     7,
@@ -129,6 +130,22 @@ describe("a snapshot with keys of other types", needsOurs(), () => {
     await client.call("SAVE");
     await server.stop();
     assert.match(server.output(), /Skipping the key "g".*\n.*Skipping the key "p".*a path hash/);
+    const [kept] = readdirSync(path.join(dir, "discarded"));
+    assert.deepEqual(readFileSync(path.join(dir, "discarded", kept!)), file);
+  });
+
+  test("is kept before a save replaces it, if only a module's own data is skipped", async (t) => {
+    const dir = folder(t);
+    const to = new RdbWriter();
+    to.raw(Buffer.from("REDIS0012"), 0, 9);
+    to.byte(MODULE_RECORD);
+    writeModuleId(to, "graphdata", 3);
+    writeModuleFields(to, [2, "a schema that no key holds, and that nothing else records"]);
+    writeFileEnd(to);
+    const file = Buffer.from(to.bytes.subarray(0, to.length));
+    writeFileSync(path.join(dir, "dump.rdb"), file);
+    const [, log] = await visit(start(dir, { save: [] }));
+    assert.match(log, /Skipping data of the module type graphdata/);
     const [kept] = readdirSync(path.join(dir, "discarded"));
     assert.deepEqual(readFileSync(path.join(dir, "discarded", kept!)), file);
   });

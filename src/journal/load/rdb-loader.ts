@@ -47,6 +47,8 @@ export class RdbLoader {
    */
   stopsAtKey = false;
   skippedKeys = 0;
+  /** An index, or data of a module that belongs to no key, was not loaded. */
+  hasSkippedOther = false;
   readonly about: LoadedFile;
   private readonly store: Store;
   private readonly file: RdbFileReader = new RdbFileReader();
@@ -151,15 +153,20 @@ export class RdbLoader {
       this.skippedKeys++;
       about.skipped?.(oneLine(value));
     } else if (name === SKIPPED_MODULE) {
-      about.skipped?.(`data of the module type ${value}`);
+      this.skipOther(`data of the module type ${value}`);
     } else if (name !== SEARCH_RECORD) {
       about.auxField(name, value);
     } else if (!this.hasOwnIndexes) {
       const { indexes, lost } = readRedisRecord(searchRecord.version, searchRecord.fields);
       const problem = about.indexes(encodeIndexes(indexes));
       for (const what of problem === null ? lost : [...lost, problem])
-        about.skipped?.(oneLine(what));
+        this.skipOther(oneLine(what));
     }
+  }
+
+  private skipOther(what: string): void {
+    this.hasSkippedOther = true;
+    this.about.skipped?.(what);
   }
 
   private beginValue(): boolean {

@@ -1,6 +1,7 @@
 /** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
 
 import type { Position } from "../../commands/core/hosts/replication.ts";
+import { savesSnapshots } from "../../config/keeping.ts";
 import type { Disk, Done, InputFile, Opened } from "../../env/files/disk.ts";
 import { writeAuxField } from "../../rdb/file.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
@@ -101,7 +102,7 @@ export class SnapshotFile {
       consumer.loader.skipUnsupported(context.config.flag("rdb-skip-unsupported"));
     new FileFeed(file, consumer, store.budget, (problem) => {
       store.setApplying(false);
-      const { expired, keys, skippedKeys } = consumer.loader;
+      const { expired, hasSkippedOther, keys, skippedKeys } = consumer.loader;
       // If keys were skipped, the data matches no position in the snapshot's history.
       this.position = skippedKeys > 0 ? null : positionOfAuxFields(auxFields);
       files.set("loading_since", 0);
@@ -112,19 +113,23 @@ export class SnapshotFile {
         log("notice", `Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}.`);
         log("notice", `DB loaded from disk: ${seconds} seconds`);
       }
-      if (problem === null && skippedKeys > 0) this.keepOriginal(skippedKeys, done);
+      const wouldLose = hasSkippedOther && isStart && !isReplica && savesSnapshots(context.config);
+      if (problem === null && (skippedKeys > 0 || wouldLose)) this.keepOriginal(skippedKeys, done);
       else done(problem);
     });
   }
 
   /**
-   * Keeps the loaded file, since the next snapshot would replace the only copy of the skipped keys.
+   * Keeps the loaded file, since the next snapshot would replace the only copy of what was skipped.
    */
   private keepOriginal(skippedKeys: number, done: Done): void {
     keepSnapshot(this.parts, (path, error) => {
       const { log } = this.parts.context;
-      if (error === null) log("warning", `Skipped ${skippedKeys} keys, which ${path} still has`);
-      done(error === null ? null : `it has keys to skip, but cannot be kept as ${path}: ${error}`);
+      const what = skippedKeys > 0 ? `${skippedKeys} keys` : "data";
+      if (error === null) log("warning", `Skipped ${what}, which ${path} still has`);
+      done(
+        error === null ? null : `it has ${what} to skip, but cannot be kept as ${path}: ${error}`,
+      );
     });
   }
 
