@@ -57,18 +57,24 @@ function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
 }
 
 /**
- * None if the server has no search. Leaves out those that it refuses, or refers to another node.
+ * Adds a node's indexes to `cards`, except those that it refuses or refers to another node. Then it
+ * throws if one is out of service.
  */
-export async function readIndexes(peers: Peers, { address, id }: Member): Promise<IndexCard[]> {
+export async function readIndexes(
+  peers: Peers,
+  { address, id }: Member,
+  cards: IndexCard[],
+): Promise<void> {
   const list = await peers.ask(address, "FT._LIST");
-  if (list.mark === "-" && stringOf(list).startsWith("ERR unknown")) return [];
+  if (list.mark === "-" && stringOf(list).startsWith("ERR unknown")) return;
   const names = itemsOf(checked(list)).map(bytesOf).sort(Buffer.compare).slice(0, INDEXES_MAX);
   const replies = await peers.send(
     address,
     names.map((name) => ["FT.INFO", name]),
   );
+  for (const [i, reply] of replies.entries())
+    if (reply.mark !== "-") cards.push(cardOf(id, names[i]!, reply));
   checkServed(replies);
-  return replies.flatMap((reply, i) => (reply.mark === "-" ? [] : cardOf(id, names[i]!, reply)));
 }
 
 /**

@@ -7,14 +7,20 @@ import { fromBinary, toBinary } from "../base/bytes.ts";
 export const SHOWN_BYTES = 1024;
 export const NOT_TEXT: RegExp = /[\ufffd\x00-\x08\x0e-\x1f]/;
 
+/** How a character beyond ASCII begins in UTF-8. */
+const LEAD = /^[\xc2-\xf4][\x80-\xbf]/;
 const ESCAPE = /\\x([\da-fA-F]{2})/g;
 const FALSE_ESCAPE = /\\(?=x[\da-fA-F]{2})/g;
 /** Joiners, selectors and marks belong to scripts and emoji, but after ASCII they make twins. */
 const UNSEEN =
   /^[ \n]|[ \n]$| (?=\n)|(?<![^\0-\x7f])[\p{Join_C}\p{M}]|(?![ \n\p{Join_C}\p{M}])[\p{C}\p{Z}\p{DI}]/gu;
 
-function escaped(bytes: Buffer): string {
-  return bytes.toString("hex").replace(/../g, "\\x$&");
+const ESCAPES = Array.from({ length: 256 }, (_, n) => `\\x${n.toString(16).padStart(2, "0")}`);
+
+function escaped(binary: string): string {
+  let text = "";
+  for (let i = 0; i < binary.length; i++) text += ESCAPES[binary.charCodeAt(i)];
+  return text;
 }
 
 /** At most `limit` bytes, and fewer if the cut would fall into a character of UTF-8. */
@@ -31,10 +37,10 @@ export function shown(bytes: Buffer, limit: number = SHOWN_BYTES): string {
     .toString("latin1")
     .replace(FALSE_ESCAPE, "\\x5c")
     .replace(/[\x80-\xff]+/g, (run) => {
-      const decoded = fromBinary(run);
-      return toBinary(decoded) === run ? decoded : escaped(Buffer.from(run, "latin1"));
+      const decoded = LEAD.test(run) ? fromBinary(run) : "";
+      return decoded !== "" && toBinary(decoded) === run ? decoded : escaped(run);
     })
-    .replace(UNSEEN, (character) => escaped(Buffer.from(character)));
+    .replace(UNSEEN, (one) => escaped(one < "\x80" ? one : toBinary(one)));
   return bytes.length > limit ? `${text}…` : text;
 }
 

@@ -10,10 +10,12 @@ import { type Api, STATUS } from "../../src/console/picture.ts";
 import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { ask, startNode } from "../cluster/nodes.ts";
-import { startTrio } from "../quorum/members.ts";
+import { Folder } from "../folder/support.ts";
+import { startTrio, writerFirst } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
+import { makeCertificate } from "../support/certificate.ts";
 import { needs } from "../support/environment.ts";
-import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { RespClient } from "../support/resp.ts";
 import { startZeroHop } from "../support/servers.ts";
 import { done } from "../tool/driver.ts";
@@ -230,6 +232,108 @@ test("behind a unix socket without a password it shows figures but no keys", asy
   }
   await server.stop();
   removeFolder(folder);
+});
+
+/** Makes, lists, edits, renames and deletes a key by the requests of the page. */
+async function workOn(url: string, login: string, name: string): Promise<void> {
+  const { post } = visitor(url, login);
+  const key = await post("create", { database: 0, name, type: "string", part: "", text: "old" });
+  const list = async (pattern: string): Promise<string[]> => {
+    const { keys } = await post("keys", { pattern, cursor: "0" });
+    return keys.map((each) => each.name);
+  };
+  for (const pattern of [name, `${name}*`]) assert.deepEqual(await list(pattern), [name]);
+  await post("change", { ...key, kind: "edit", part: "", old: "old", text: "new" });
+  assert.deepEqual((await post("value", { ...key, cursor: "0" })).rows, [["new"]]);
+  await post("change", { ...key, kind: "rename", name: `${name}2` });
+  const confirmed = (await post("view", {})).name;
+  assert.equal((await post("delete", { pattern: `${name}2`, cursor: "0", confirmed })).count, 1);
+  assert.deepEqual(await list(`${name}*`), []);
+}
+
+test("it works over TLS, by itself and on the admin port", needs("openssl"), async (t) => {
+  const [folder, port] = [temporaryFolder(), await freePort()];
+  const certificate = makeCertificate(folder);
+  const server = await startZeroHop({
+    ...{ port: 0, threads: 1 },
+    ...{ ...certificate, "tls-port": port, "tls-auth-clients": "no" },
+    ...{ "admin-port": "auto", "admin-console": "write" },
+  });
+  const trusted = certificate["tls-ca-cert-file"];
+  const { url, stop } = await startConsole(port, "--tls", "--ca", trusted, "--allow-writes");
+  t.after(() => Promise.all([stop(), server.stop()]).then(() => removeFolder(folder)));
+  await workOn(url, ":", "key");
+  await workOn(`http://${server.listeners.get("admin")}/console/`, ":", "key");
+});
+
+test("behind a unix socket with a password it works on keys", async (t) => {
+  const folder = temporaryFolder();
+  const server = await startZeroHop({
+    ...{ port: 0, unixsocket: `${folder}/s`, threads: 1 },
+    ...{ "admin-port": "auto", "admin-console": "write" },
+  });
+  t.after(() => server.stop().then(() => removeFolder(folder)));
+  await ask(server, "CONFIG SET requirepass secret");
+  const url = `http://${server.listeners.get("admin")}/console/`;
+  assert.equal(await visitor(url).status("view"), STATUS.login);
+  await workOn(url, ":secret", "key");
+});
+
+test("with a folder's token it works on keys", async (t) => {
+  const folder = new Folder(t);
+  await folder.ensure();
+  const { stop, token, url } = await startConsole("--dir", folder.dir, "--allow-writes");
+  try {
+    await workOn(url, `:${token}`, "key");
+  } finally {
+    stop();
+  }
+});
+
+test("on a quorum with scopes it works on every writer's keys, also without one member", async (t) => {
+  const members = await startTrio(t, { scopes: "a:=a,b:=b,c:=c" });
+  for (const member of members) await writerFirst([member], `${member.id}:probe`);
+  const [primary, other, lost] = await writerFirst(members);
+  const { url, stop } = await startConsole(lost.port, "--allow-writes");
+  t.after(stop);
+  for (const name of ["a:key", "b:key", "c:key", "key"]) await workOn(url, ":", name);
+  await lost.kill();
+  await eventually(async () => {
+    const { findings } = await visitor(url).post("view", {});
+    return findings.some(({ what }) => what === `${lost.id} does not answer.`);
+  });
+  for (const { id } of [primary, other]) await workOn(url, ":", `${id}:key`);
+});
+
+test("a quorum that has lost its primary does not seem to have no keys", async (t) => {
+  const [primary, other, last] = await writerFirst(await startTrio(t));
+  await primary.say("SET k v");
+  await last.untilSays("GET k", "v");
+  await other.kill();
+  await primary.kill();
+  const { url, stop } = await startConsole(last.port);
+  t.after(stop);
+  const { post, status } = visitor(url);
+  assert.ok((await post("view", {})).silent.includes(primary.id));
+  assert.equal(await status("count", { pattern: "*", cursor: "0" }), STATUS.failed);
+});
+
+test("an index on a live primary stays listed while one that spans the cluster is not served", async (t) => {
+  const cluster = await startCluster({ replicas: 0, clusterNodeTimeout: 60_000 });
+  const [live, dead] = [cluster.primaryOf("{b}"), cluster.primaryOf("{a}")];
+  const client = await RespClient.connect({ host: "127.0.0.1", port: live.port });
+  await client.call("FT.CREATE", "all", "SCHEMA", "t", "TEXT");
+  await client.call("FT.CREATE", "{b}own", "PREFIX", 1, "{b}", "SCHEMA", "t", "TEXT");
+  client.close();
+  await dead.kill();
+  const { url, stop } = await startConsole(live.port);
+  t.after(() => Promise.all([stop(), cluster.stop()]));
+  const { indexes, missing } = await visitor(url).post("view", {});
+  assert.deepEqual(
+    indexes.map(({ name }) => name),
+    ["{b}own"],
+  );
+  assert.match(missing.indexes!, /CLUSTERDOWN/);
 });
 
 test(

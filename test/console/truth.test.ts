@@ -206,6 +206,64 @@ describe("the console tells the truth", needs("chromium"), () => {
     await page.getByText("1 key in database 0 will be deleted").waitFor();
   });
 
+  test("JSON is indented also with tabs, a final line break or unseen characters", async (t) => {
+    const { port, store } = await single(t);
+    store.set("json", '{\r\n\t"a":"1\u00a0kg"}\n');
+    const page = await visit(t, port, `tab=Keys&key=${btoa("json")}`);
+    await page.getByLabel("Indent JSON").check();
+    const cell = page.locator(".value pre");
+    await eventually(async () => (await cell.textContent()) === '{\n  "a": "1\\xc2\\xa0kg"\n}');
+  });
+
+  test("a row does not take over the question or the format of a removed one", async (t) => {
+    const { port, store } = await single(t);
+    store.rpush("list", "a", "b", "c");
+    store.call("HSET", "hash", "vector", Buffer.alloc(8), "blob", Buffer.alloc(6));
+    const page = await visit(t, port, `tab=Keys&key=${btoa("list")}`);
+    const rows = page.locator(".value");
+    const removeFirst = async (left: number): Promise<void> => {
+      await rows.first().getByText("Remove").click();
+      await rows.first().getByText("Remove for good").click();
+      await eventually(async () => (await rows.count()) === left);
+    };
+    await rows.nth(1).getByText("Remove").click();
+    await removeFirst(2);
+    assert.equal(await rows.nth(1).getByText("for good").count(), 0, "c was never chosen");
+    await button(page, "hash").click();
+    await page.getByLabel("Format of vector").selectOption("FLOAT64");
+    await removeFirst(1);
+    assert.equal(await page.getByLabel("Format of blob").inputValue(), "bytes");
+  });
+
+  test("the expiry counts down, but not while its box has the focus", async (t) => {
+    const { port, store } = await single(t);
+    store.set("k", "v", { EX: 3600 });
+    const page = await visit(t, port, `tab=Keys&key=${btoa("k")}`);
+    const box = page.getByLabel("Seconds to live");
+    const first = await box.inputValue();
+    await eventually(async () => Number(await box.inputValue()) < Number(first));
+    await button(page, "Set expiry").focus();
+    await page.keyboard.press("Shift+Tab");
+    for (let rounds = 0; rounds < 3; rounds++) await page.waitForResponse("**/view");
+    await page.keyboard.type("600\n");
+    await eventually(async () => store.ttl("k") <= 600);
+  });
+
+  test("the arrow keys go through any number of keys, and Back undoes that at once", async (t) => {
+    const { port, store } = await single(t);
+    for (let n = 0; n < 4; n++) store.set(`k${n}`, `value ${n}`);
+    const page = await visit(t, port, "tab=Keys");
+    await button(page, "k0").click();
+    for (let n = 0; n < 3; n++) await page.keyboard.press("ArrowDown");
+    await page.getByText("value 3").waitFor();
+    await page.goBack();
+    await page.getByText("Choose a key.").waitFor();
+    // Browsers ignore or refuse changes of the URL that come too fast.
+    await page.evaluate("history.pushState = history.replaceState = () => {}");
+    await button(page, "k1").click();
+    await page.getByText("value 1").waitFor();
+  });
+
   test("links, reload and Back lead to the same place", async (t) => {
     const { port, store } = await single(t);
     store.set(Buffer.from([0xff, 0x2a]), "x".repeat(5000));

@@ -4,6 +4,7 @@ import { ReplyError } from "../../client/client-errors.ts";
 import {
   isPrimary,
   isUp,
+  livePrimaries,
   type Member,
   mergeView,
   readView,
@@ -20,8 +21,9 @@ export function isCluster(view: View): boolean {
 
 /** The nodes whose keys are out of reach. */
 export function silentPrimaries(view: View): Member[] {
+  // A quorum's silent members all pass for replicas, so without a primary each may have been it.
   const hasKeys = (node: Member): boolean =>
-    isCluster(view) ? node.slots.length > 0 : isPrimary(node);
+    isCluster(view) ? node.slots.length > 0 : isPrimary(node) || livePrimaries(view).length === 0;
   return view.members.filter((node) => !isUp(node) && hasKeys(node));
 }
 

@@ -281,10 +281,8 @@ export class Watcher {
 
   async #askIndexes(view: View): Promise<void> {
     const cards: IndexCard[] = [];
-    await this.#panel(
-      "indexes",
-      this.hidesKeys ? [] : serversOf(view).filter(isPrimary),
-      async (node) => cards.push(...(await readIndexes(this.#peers, node))),
+    await this.#panel("indexes", this.hidesKeys ? [] : serversOf(view).filter(isPrimary), (node) =>
+      readIndexes(this.#peers, node, cards),
     );
     this.#indexes = distinctIndexes(cards);
   }

@@ -15,7 +15,7 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 const DEPTH_MAX = 32;
 
-export function isJson(text: string): boolean {
+function isJson(text: string): boolean {
   try {
     return typeof JSON.parse(text) === "object";
   } catch {
@@ -51,7 +51,21 @@ export function childrenOf(text: string): JsonChild[] {
 
 /** Other text is returned as it is. */
 export function indented(text: string): string {
-  if (!isJson(text)) return text;
+  return isJson(text) ? spacedOut(text) : text;
+}
+
+/** Of a text as the page shows it, with escapes for the bytes that could not be seen. */
+export function showsJson(shown: string): boolean {
+  const byte = (_: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
+  return /^(?:\s|\\x..){0,99}[[{]/.test(shown) && isJson(shown.replace(/\\x([\da-f]{2})/g, byte));
+}
+
+/** Likewise. In JSON, the escapes of whitespace can stand only between tokens. */
+export function indentedShown(shown: string): string {
+  return showsJson(shown) ? spacedOut(shown.replace(/\\x(?:0[9ad]|20)/g, " ")) : shown;
+}
+
+function spacedOut(text: string): string {
   let depth = 0;
   const line = (): string => `\n${"  ".repeat(Math.min(depth, DEPTH_MAX))}`;
   const spaced = (token: string): string => {

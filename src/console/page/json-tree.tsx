@@ -146,7 +146,7 @@ function Line({ tree, steps, value, children }: Props & { children: ComponentChi
           {isContainer &&
             tool(value.type === "array" ? "Append" : "Add member", () => setMode("add"))}
           {old !== null && steps.length > 0 && (
-            <ConfirmedButton label="Remove" class="" subject={path} onConfirm={remove} />
+            <ConfirmedButton key={old} label="Remove" class="" subject={path} onConfirm={remove} />
           )}
         </span>
       </div>

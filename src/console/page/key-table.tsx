@@ -5,7 +5,11 @@ import { type Key, type KeyPage, typeName } from "../picture.ts";
 import { Table, tint } from "./parts.tsx";
 import type { Seen } from "./requests.ts";
 
-export type Choice = { seen: Seen; chosen: Key | null; choose(key: Key): void };
+export type Choice = {
+  seen: Seen;
+  chosen: Key | null;
+  choose(key: Key, isPassing?: boolean): void;
+};
 
 /** A key may turn up on several pages. */
 export function distinctKeys(pages: readonly KeyPage[]): KeyPage["keys"][number][] {
@@ -31,7 +35,7 @@ export function KeyTable({ seen, keys, chosen, choose }: Choice & Pick<KeyPage, 
     if (to === undefined || keys[to] === undefined) return;
     event.preventDefault();
     (event.target as Element).closest("tbody")!.querySelectorAll("button")[to]!.focus();
-    choose({ ...keys[to] });
+    choose({ ...keys[to] }, chosen !== null);
   };
   return (
     <Table class="keys" heads={{ Key: "", Type: "wide", Expires: "n wide", Size: "n" }}>

@@ -1,5 +1,5 @@
 /** The changes to a key as a whole: its expiry, its name, and its deletion. */
-import { useMemo, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Api, KeyChange } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { ConfirmedButton } from "./confirmation.tsx";
@@ -25,7 +25,7 @@ function Renaming(props: { change: Change; name: string; close(): void }) {
   );
 }
 
-/** The box for the expiry counts down until the visitor turns to it. */
+/** The box for the expiry counts down unless it has the focus or a draft. */
 export function KeyTools({
   change,
   id,
@@ -36,13 +36,18 @@ export function KeyTools({
   page: Api["value"][1];
 }) {
   const [isRenaming, setRenaming] = useState(false);
-  const [typed, setTyped] = useState<string | null>(null);
+  const box = useRef<HTMLInputElement>(null);
+  const hasDraft = useRef(false);
   const expiryMs = useMemo(() => performance.now() + page.ttlMs, [page]);
   const secondsLeft = Math.max(1, Math.ceil((expiryMs - performance.now()) / 1000));
-  const seconds = typed ?? (page.ttlMs > 0 ? String(secondsLeft) : "");
+  useLayoutEffect(() => {
+    if (box.current === null) hasDraft.current = false;
+    else if (!hasDraft.current && box.current !== document.activeElement)
+      box.current.value = page.ttlMs > 0 ? String(secondsLeft) : "";
+  });
   const expire = async (field: (name: string) => string): Promise<void> => {
     await change({ kind: "expire", seconds: field("seconds") });
-    setTyped(null);
+    hasDraft.current = false;
   };
   if (isRenaming)
     return (
@@ -58,9 +63,8 @@ export function KeyTools({
         name="seconds"
         aria-label="Seconds to live"
         placeholder="Seconds; empty for never"
-        value={seconds}
-        onPointerDown={() => setTyped(seconds)}
-        onInput={(event) => setTyped(event.currentTarget.value)}
+        ref={box}
+        onInput={() => void (hasDraft.current = true)}
       />
       <button type="submit" class="button">
         Set expiry

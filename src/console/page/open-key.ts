@@ -9,7 +9,8 @@ export type OpenKey = {
   /** Each choice gives a new object. */
   readonly chosen: Key | null;
   readonly options: RowOptions;
-  choose(key: Key | null): void;
+  /** A key that the visitor only passes is no step of the history. */
+  choose(key: Key | null, isPassing?: boolean): void;
   setOptions(options: RowOptions): void;
 };
 
@@ -44,9 +45,9 @@ export function useOpenKey(name: string, database: number): OpenKey {
       }),
       [order, sought],
     ),
-    choose(key) {
+    choose(key, isPassing) {
       setLast(key);
-      if (key?.id !== id) go(opening(name, key?.id ?? null));
+      if (key?.id !== id) go(opening(name, key?.id ?? null), isPassing);
     },
     setOptions: (wanted) =>
       go({

@@ -3,7 +3,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { type Api, JSON_TYPE, type Key, type KeyChange, type Place } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { AddForm } from "./add-form.tsx";
-import { isJson, jsonValue } from "./json-text.ts";
+import { jsonValue, showsJson } from "./json-text.ts";
 import { JsonTree, type Tree, type TreeMemory } from "./json-tree.tsx";
 import { KeyTools } from "./key-tools.tsx";
 import type { OpenKey } from "./open-key.ts";
@@ -77,7 +77,9 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
   const indents = useUrl("indent") !== "";
   const hasJson = useMemo(
     () =>
-      pages.some(({ rows }) => rows.flat().some((text) => isJson(text) || /^[[{].*…$/s.test(text))),
+      pages.some(({ rows }) =>
+        rows.flat().some((text) => showsJson(text) || /^[[{].*…$/s.test(text)),
+      ),
     [pages],
   );
   return (
@@ -95,7 +97,7 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
       {pages.flatMap(({ binaries, handles, notes, parts, rows, type }, n) =>
         rows.map((row, i) => (
           <ValueRow
-            key={parts[i] ?? `${n} ${i}`}
+            key={parts[i] ?? handles?.[i]?.reference ?? `${n} ${i}`}
             {...rest}
             indents={indents}
             row={row}

@@ -3,7 +3,7 @@ import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Binary, KeyChange, Place, RowHandle } from "../picture.ts";
 import { ActionButton, Form } from "./action.tsx";
 import { ConfirmedButton } from "./confirmation.tsx";
-import { indented } from "./json-text.ts";
+import { indentedShown } from "./json-text.ts";
 import { Button, useFocus } from "./parts.tsx";
 import { post } from "./requests.ts";
 import { BinaryValue } from "./vector-value.tsx";
@@ -87,7 +87,7 @@ export function ValueRow({
     binary !== null && j === row.length - 1 ? (
       <BinaryValue key={j} name={j > 0 ? row[0]! : "the value"} binary={binary} escaped={text} />
     ) : (
-      <pre key={j}>{indents ? indented(text) : text}</pre>
+      <pre key={j}>{indents ? indentedShown(text) : text}</pre>
     ),
   );
   return (
@@ -99,6 +99,7 @@ export function ValueRow({
       {change && part !== null && <Button onClick={() => setMode({ part, row })}>Edit</Button>}
       {change && handle?.isRemovable && (
         <ConfirmedButton
+          key={handle.reference}
           label="Remove"
           onConfirm={() => change({ kind: "remove-row", reference: handle.reference })}
         />
