@@ -11,6 +11,7 @@ export const OTHER_NAMES: readonly string[] = [
   ...["cf-bucket-size", "cf-max-iterations", "cf-expansion-factor", "cf-max-expansions"],
   ...["search-default-dialect", "search-default-scorer", "search-bm25std-tanh-factor"],
   ...["search-min-prefix", "search-max-search-results", "search-max-aggregate-results"],
+  "search-on-timeout",
   "commandlog-execution-slower-than",
   "commandlog-slow-execution-max-len",
   "primaryauth",

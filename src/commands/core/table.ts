@@ -179,10 +179,15 @@ export class CommandTable {
    */
   logged(args: Args): Command | null {
     let own = this.#renames.size > 0 ? this.declared(args.lower(0)) : null;
-    if (own === null) return this.resolve(args, 0);
+    if (own === null) return this.resolve(args, 0) ?? this.#standIn(args);
     if (own.subcommands.size > 0 && args.count > 1) own = own.subcommands.get(args.lower(1)) ?? own;
     const isLogged = (own.flagBits & FLAG_WRITE) !== 0 || ALSO_LOGGED.test(own.name);
     return isLogged ? own : this.resolve(args, 0);
+  }
+
+  /** Synonyms are not supported, so a log's request to add some drops their index. */
+  #standIn(args: Args): Command | null {
+    return args.lower(0) === "ft.synupdate" ? this.declared("ft._dropindexifx") : null;
   }
 
   /** By the full name that clients use, in any letter case: "GET", "client|list". */

@@ -84,6 +84,7 @@ test("what is not supported is refused by name", () => {
     ["FT.CREATE x SCHEMA s GEOSHAPE", "GEOSHAPE"],
     ["FT.SEARCH i red WITHSCORES EXPLAINSCORE", "EXPLAINSCORE"],
     ["FT.SUGADD s red 1", "FT.SUGADD"],
+    ["FT.SYNUPDATE i g red pink", "FT.SYNUPDATE"],
     ["FT.ALTER i SKIPINITIALSCAN SCHEMA ADD x TAG", "SKIPINITIALSCAN"],
     ["FT.AGGREGATE i * GROUPBY 0 REDUCE HLL 1 n", "HLL"],
   ] as const)

@@ -26,6 +26,7 @@ import {
   type NamedIndex,
 } from "../../search/definitions/index-catalog.ts";
 import { areSame, isSpanning, namesOf, withoutNames } from "../../search/definitions/index-sets.ts";
+import { NO_SYNONYMS } from "../../search/definitions/redis-record.ts";
 import { refuse, unsupported, WordReader } from "../../search/word-reader.ts";
 import {
   type Caller,
@@ -168,6 +169,16 @@ const drop: Edit = (change, all) => {
   }
   // The keys are logged by name, and not every Redis knows FT.DROP.
   if (deletesKeys || command === "ft.drop") change.logDrop(index);
+  return all.filter((one) => one !== index);
+};
+
+/** For FT.SYNUPDATE, which only a log can send: see `CommandTable.logged`. */
+const skipForSynonyms: Edit = (change, all) => {
+  const index = change.find(change.words[0]!);
+  if (index === undefined) return all;
+  const what = `Skipping the search index ${index.definition.name}: ${NO_SYNONYMS}`;
+  change.session.server.log("warning", oneLine(what));
+  change.logDrop(index);
   return all.filter((one) => one !== index);
 };
 
@@ -343,7 +354,7 @@ function command(edit: Edit, meta: Meta, isLenient = false): CommandSpec {
         const words = wordsOfRequest(args);
         const call = { db, session, words, isLenient, command: meta.name.toLowerCase() };
         if (isForAll(edit, session, args)) return changeAll(edit, call, reply);
-        changeOwn(edit, call);
+        changeOwn(args.lower(0) === "ft.synupdate" ? skipForSynonyms : edit, call);
         reply.ok();
       });
       if (outcome instanceof Refusal) reply.error(outcome.text);

@@ -36,6 +36,7 @@ export function configuredSettings(definition: Definition, config: Config): Quer
     dialect: config.number("search-default-dialect"),
     scorer: scorerNamed(upperText(scorer), scorer),
     tanhFactor: config.number("search-bm25std-tanh-factor"),
+    failsOnTimeout: config.text("search-on-timeout") === "fail",
     minPrefix: config.number("search-min-prefix"),
     searchRowsMax: Math.min(limitOf(config.number("search-max-search-results")), SEARCH_ROWS_MAX),
     aggregateRowsMax: limitOf(config.number("search-max-aggregate-results")),

@@ -38,7 +38,6 @@ const WITHOUT_EFFECT: readonly Row[] = [
   ["search-no-gc", yesNo, "no"],
   ["search-no-mem-pools", yesNo, "no"],
   ["search-on-oom", oneOf(["return", "fail", "ignore"]), "return"],
-  ["search-on-timeout", oneOf(["return", "fail", "return-strict"]), "return"],
   ["search-partial-indexed-docs", yesNo, "no"],
   ["search-raw-docid-encoding", yesNo, "no"],
   ["search-threads", number, "20"],
@@ -106,6 +105,13 @@ export const SEARCH: readonly DirectiveSpec[] = [
     default: String(UNLIMITED_RESULTS),
     summary:
       "The last row that `FT.AGGREGATE` can return; a larger `LIMIT` is refused. -1 is no limit.",
+  },
+  {
+    name: "search-on-timeout",
+    type: oneOf(["return", "fail", "return-strict"]),
+    default: "return",
+    summary: "Whether a query that reaches its `TIMEOUT` returns the hits so far, or fails.",
+    differs: "`return-strict` acts like `return`.",
   },
   ...specsOf(WITHOUT_EFFECT, "accepted"),
   ...specsOf(NOT_SUPPORTED, "default"),

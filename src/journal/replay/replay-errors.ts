@@ -12,12 +12,7 @@ import { OOM } from "../../protocol/errors.ts";
 /** Commands that change no data. Valkey passes CLUSTER SETSLOT on to its replicas. */
 const NO_WRITES: ReadonlySet<string> = new Set(["cluster", "replconf", "publish", "spublish"]);
 /** Commands that change no key, and affect only search features that ZeroHop lacks. */
-const SEARCH_ONLY: ReadonlySet<string> = new Set([
-  "ft.synupdate",
-  "ft.dictadd",
-  "ft.dictdel",
-  "ft._dropifx",
-]);
+const SEARCH_ONLY: ReadonlySet<string> = new Set(["ft.dictadd", "ft.dictdel", "ft._dropifx"]);
 /** Redis before 7 logs a script as it was sent, even if it has failed after a write. */
 const SCRIPTS: ReadonlySet<string> = new Set(["eval", "evalsha"]);
 

@@ -199,6 +199,9 @@ function readIndex(from: FieldReader): ReadIndex {
   return { words: [...words, "SCHEMA", ...schema], aliases, hasSynonyms: synonyms.length > 0 };
 }
 
+/** Without its synonyms, an index would silently find less. */
+export const NO_SYNONYMS = "ERR synonyms are not supported";
+
 /** `lost` names what cannot be taken over, and why. */
 export function readRedisRecord(
   version: number,
@@ -215,9 +218,8 @@ export function readRedisRecord(
       );
     for (let n = 0; n < count; n++) {
       const { aliases, hasSynonyms, words } = readIndex(from);
-      // Without its synonyms, an index would silently find less.
       const definition = attempt(() =>
-        hasSynonyms ? refuse("ERR synonyms are not supported") : parseDefinition(words),
+        hasSynonyms ? refuse(NO_SYNONYMS) : parseDefinition(words),
       );
       if (definition instanceof Refusal)
         lost.push(`the search index ${words[0]}: ${definition.text}`);

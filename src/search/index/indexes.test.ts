@@ -317,6 +317,17 @@ test("TIMEOUT ends a query with the hits so far", () => {
   assert.equal(count(60_000), 5000);
 });
 
+test("with search-on-timeout fail, TIMEOUT ends a query with an error", () => {
+  const [server, client] = filled("{d}", 5000);
+  assert.equal(client.say("CONFIG SET search-on-timeout fail"), "+OK\r\n");
+  const within = (timeout: number): string => {
+    const words = ["i", "-@n:[-1 -1] ".repeat(30), "NOCONTENT", "TIMEOUT", `${timeout}`];
+    return answer(server, words, "as-is", () => server.advance(1));
+  };
+  assert.throws(() => within(1), { text: "Timeout limit was reached" });
+  assert.match(within(60_000), /:5000\r\n/);
+});
+
 test("a union matches the same keys, however many alternatives it has", () => {
   const [server, client] = filled("d:", 0);
   for (let n = 0; n < 90; n++) client.say(`HSET d:${n} g t${n},all n ${n}`);

@@ -45,6 +45,7 @@ import type { ScoreOptions } from "./scorers.ts";
 export type QuerySettings = ScoreOptions & {
   language: Language;
   timeoutMs: number;
+  readonly failsOnTimeout: boolean;
   dialect: number;
   isVerbatim: boolean;
   /** False if tags only filter, and add nothing to a score. */
@@ -68,6 +69,7 @@ type Configured =
   | "dialect"
   | "scorer"
   | "tanhFactor"
+  | "failsOnTimeout"
   | "minPrefix"
   | `${"search" | "aggregate"}RowsMax`;
 
@@ -149,6 +151,7 @@ class QueryParser {
   parse(): Query {
     const { query, settings, tokens } = this;
     query.timeoutMs = settings.timeoutMs;
+    query.failsOnTimeout = settings.failsOnTimeout;
     query.root = (tokens.is("end") ? null : this.expression(this.textFields)) ?? NOTHING;
     tokens.expect("end");
     return query;

@@ -84,6 +84,7 @@ export type Query = {
   hasWeights: boolean;
   /** 0 for none. */
   timeoutMs: number;
+  failsOnTimeout: boolean;
   /** The number of its conditions. */
   size: number;
 };
@@ -101,6 +102,7 @@ export function queryOfAll(): Query {
     probes: [],
     hasWeights: false,
     timeoutMs: 0,
+    failsOnTimeout: false,
     size: 1,
   };
 }

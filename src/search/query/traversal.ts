@@ -11,6 +11,7 @@ import { type Document, ScannedDocument } from "../index/document.ts";
 import { X_DOCUMENTS } from "../index/index-memory.ts";
 import { type Indexes, SLICE_WORK } from "../index/indexes.ts";
 import { PAUSE, type Steps } from "../steps.ts";
+import { refuse } from "../word-reader.ts";
 import { Candidates } from "./candidates.ts";
 import { areAllLive, type FirstPage, offerFirstPage } from "./first-page.ts";
 import { IndexReader } from "./index-reader.ts";
@@ -287,6 +288,7 @@ export class Traversal {
       yield* this.walk(visitor, scoring, best || 1);
     } catch (error) {
       if (!(error instanceof Timeout)) throw error;
+      if (query.failsOnTimeout) refuse("Timeout limit was reached");
       this.hasTimedOut = true;
     }
   }

@@ -85,7 +85,16 @@ test("only rdb-save-redis-indexes writes Redis's record, which alone brings the 
 });
 
 test("a full sync brings the indexes, and a refused definition does not end the link", async (t) => {
-  const stream = [...REFUSED, "FT.ALTER e SCHEMA ADD s GEOSHAPE", "SET last 1"];
+  const stream = [
+    ...REFUSED,
+    "FT.ALTER e SCHEMA ADD s GEOSHAPE",
+    // The synonyms of a loaded index, also in a transaction and by an alias. DD is a group here.
+    ...["FT._CREATEIFNX f SCHEMA t TEXT", "FT.SYNUPDATE f DD hi hello"],
+    ...["FT._CREATEIFNX g SCHEMA t TEXT", "FT._ALIASADDIFNX ga g"],
+    ...["MULTI", "FT.SYNUPDATE ga g1 hi hello", "SET queued 1", "EXEC"],
+    ...["FT._ALTERIFNX f SCHEMA ADD u TEXT", "FT._ALIASDELIFX ga", "FT._DROPINDEXIFX g"],
+    "SET last 1",
+  ];
   let syncs = 0;
   const primary = createServer((socket) => {
     socket.on("error", () => {});
@@ -109,6 +118,8 @@ test("a full sync brings the indexes, and a refused definition does not end the 
   await assertMoved(server);
   assertNamed(server.output());
   assert.match(server.output(), /Skipping a definition of the search index e: .*GEOSHAPE/);
+  for (const name of "fg") assert.match(server.output(), RegExp(`index ${name}: .*synonyms`));
+  assert.equal(await say(replica, "EXISTS", "queued"), ":1");
   assert.equal(await figure(replica, "master_link_status"), "up");
   assert.equal(syncs, 1);
   await server.stop();
