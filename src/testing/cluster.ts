@@ -6,38 +6,19 @@ import { toBinary } from "../base/bytes.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { readSettings, takeSnapshot } from "./checkpoints.ts";
 import { type Dataset, datasetOf, slotOf, writeDataset } from "./dataset.ts";
-import { idle } from "./faults/idle.ts";
-import { addFault, addRecording } from "./faults/orders.ts";
-import type { Subject } from "./faults/trial.ts";
-import { tryFaults } from "./faults/try-faults.ts";
 import { found, founderOf } from "./founding.ts";
 import { ownLine, savedNodes } from "./own-line.ts";
-import { runQueues } from "./queues/run-queues.ts";
-import { tryRaces } from "./races/try-races.ts";
 import { HOST, type Runner, type Site } from "./runner.ts";
 import { type Origin, type Purpose, running, Server, siteOf } from "./server.ts";
 import { needsReplicas, unrest, until } from "./settling.ts";
+import { TrafficMethods } from "./traffic-methods.ts";
 import type {
-  Actors,
   Address,
   ClusterOptions,
-  Fault,
-  FaultRule,
-  FaultRun,
-  IdleOptions,
-  JobQueue,
   MoveStage,
-  Recording,
-  RecordOptions,
-  ResultsOf,
-  RunQueuesOptions,
   Snapshot,
   TestCluster,
   TestNode,
-  TriedFaults,
-  TriedRaces,
-  TryFaultsOptions,
-  TryRacesOptions,
 } from "./types.ts";
 
 export const NODES_MAX = 64;
@@ -154,7 +135,7 @@ class ClusterServer extends Server implements TestNode {
   }
 }
 
-export class Cluster implements TestCluster {
+export class Cluster extends TrafficMethods implements TestCluster {
   readonly nodes: readonly TestNode[];
   readonly #site: Site;
   readonly #origins: readonly Origin[];
@@ -162,6 +143,10 @@ export class Cluster implements TestCluster {
   #groups: readonly Runner[][] = [];
 
   constructor(site: Site, origins: readonly Origin[], ids: readonly string[]) {
+    super(
+      site,
+      origins.map(({ runner }) => runner),
+    );
     this.#site = site;
     this.#origins = origins;
     this.nodes = origins.map((origin, index) => new ClusterServer(origin, ids[index]!));
@@ -281,45 +266,6 @@ export class Cluster implements TestCluster {
   heal(): void {
     if (this.#groups.length > 0) this.partition();
     for (const node of this.nodes) node.heal();
-  }
-
-  get #runners(): Runner[] {
-    return this.#origins.map(({ runner }) => runner);
-  }
-
-  fault(fault: Fault): FaultRule {
-    return addFault(this.#runners, fault);
-  }
-
-  record(options: RecordOptions = {}): Recording {
-    return addRecording(this.#runners, options);
-  }
-
-  get #subject(): Subject {
-    return { owner: this, runners: this.#runners, site: this.#site };
-  }
-
-  idle(options: IdleOptions = {}): Promise<void> {
-    return idle(this.#runners, options);
-  }
-
-  tryFaults(
-    body: (run: FaultRun) => unknown,
-    options: TryFaultsOptions = {},
-  ): Promise<TriedFaults> {
-    return tryFaults(this.#subject, body, options);
-  }
-
-  tryRaces<const All extends Actors>(
-    actors: All,
-    check: (results: ResultsOf<All>) => unknown,
-    options: TryRacesOptions = {},
-  ): Promise<TriedRaces> {
-    return tryRaces(this.#subject, actors, check, options);
-  }
-
-  runQueues(queues: JobQueue | readonly JobQueue[], options: RunQueuesOptions = {}): Promise<void> {
-    return runQueues(this.#subject, queues, options);
   }
 
   snapshot(): Promise<Snapshot> {

@@ -20,38 +20,14 @@ import {
 } from "./checkpoints.ts";
 import { type Dataset, datasetOf, NO_DATA, readDataset, writeDataset } from "./dataset.ts";
 import { directiveName, directiveWords } from "./directive-words.ts";
-import { idle } from "./faults/idle.ts";
-import { addFault, addRecording, trafficOf } from "./faults/orders.ts";
-import type { Subject } from "./faults/trial.ts";
-import { tryFaults } from "./faults/try-faults.ts";
+import { trafficOf } from "./faults/orders.ts";
 import { type LocalRunner, LocalSite } from "./local-site.ts";
 import { processSite } from "./process-site.ts";
 import { projectDirectives } from "./project-directives.ts";
 import { projectTarget } from "./project-manifest.ts";
-import { runQueues } from "./queues/run-queues.ts";
-import { tryRaces } from "./races/try-races.ts";
 import { DEFAULTS, HOST, NODES_FILE, type Runner, type Site } from "./runner.ts";
-import type {
-  Actors,
-  Fault,
-  FaultRule,
-  FaultRun,
-  HttpAddress,
-  IdleOptions,
-  JobQueue,
-  Recording,
-  RecordOptions,
-  ResultsOf,
-  RunQueuesOptions,
-  ServerOptions,
-  Snapshot,
-  TestServer,
-  TestStore,
-  TriedFaults,
-  TriedRaces,
-  TryFaultsOptions,
-  TryRacesOptions,
-} from "./types.ts";
+import { TrafficMethods } from "./traffic-methods.ts";
+import type { HttpAddress, ServerOptions, Snapshot, TestServer, TestStore } from "./types.ts";
 
 /** While a server is down the system may lend its port to somebody's outgoing connection. */
 const REBIND_TRIES = 50;
@@ -155,7 +131,7 @@ export function startOriginNow(options: ServerOptions, sandbox: Sandbox, outer: 
 }
 
 /** Clients read every property of a server as an option, so all others are `#private`. */
-export class Server implements TestServer {
+export class Server extends TrafficMethods implements TestServer {
   readonly host: string;
   readonly port: number;
   readonly url: string;
@@ -171,6 +147,7 @@ export class Server implements TestServer {
     endpoint: Endpoint = { host: HOST, port: origin.runner.port },
     db = 0,
   ) {
+    super(origin.site, [origin.runner]);
     this.#origin = origin;
     this.host = endpoint.host;
     this.port = endpoint.port;
@@ -246,41 +223,6 @@ export class Server implements TestServer {
     await site.pass(0);
     site.advance(ms);
     await site.pass(0);
-  }
-
-  fault(fault: Fault): FaultRule {
-    return addFault([this.#origin.runner], fault);
-  }
-
-  record(options: RecordOptions = {}): Recording {
-    return addRecording([this.#origin.runner], options);
-  }
-
-  get #subject(): Subject {
-    return { owner: this, runners: [this.#origin.runner], site: this.#origin.site };
-  }
-
-  idle(options: IdleOptions = {}): Promise<void> {
-    return idle([this.#origin.runner], options);
-  }
-
-  tryFaults(
-    body: (run: FaultRun) => unknown,
-    options: TryFaultsOptions = {},
-  ): Promise<TriedFaults> {
-    return tryFaults(this.#subject, body, options);
-  }
-
-  tryRaces<const All extends Actors>(
-    actors: All,
-    check: (results: ResultsOf<All>) => unknown,
-    options: TryRacesOptions = {},
-  ): Promise<TriedRaces> {
-    return tryRaces(this.#subject, actors, check, options);
-  }
-
-  runQueues(queues: JobQueue | readonly JobQueue[], options: RunQueuesOptions = {}): Promise<void> {
-    return runQueues(this.#subject, queues, options);
   }
 
   cutOff(): void {
