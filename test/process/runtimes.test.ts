@@ -66,22 +66,26 @@ test("one flag gives each file of bun test a server", needsRuntime("bun"), async
   assert.match(stderr, / 2 pass\n 0 fail/);
 });
 
-test("zerohop/register knows clients by Bun's stack frames", needsRuntime("bun"), async (t) => {
+test("zerohop/register knows Bun's clients and their clusters", needsRuntime("bun"), async (t) => {
   const folder = temporaryFolder();
   t.after(() => removeFolder(folder));
   await copyPackage(join(folder, "node_modules/zerohop"));
   for (const name of ["ioredis", "redis"])
     symlinkSync(join(repositoryRoot, "node_modules", name), join(folder, "node_modules", name));
-  const source = `import { Redis } from "ioredis";
-    import { createClient } from "redis";
+  const source = `import { Cluster, Redis } from "ioredis";
+    import { createClient, createCluster } from "redis";
     const url = "redis://cache.invalid:7000";
     await new Redis(url, { retryStrategy: null }).incr("n");
     const client = await createClient({ url, socket: { reconnectStrategy: false } }).connect();
-    console.log(String(await client.incr("n")));`;
+    console.log(String(await client.incr("n")));
+    for (const host of ["a.invalid", "b.invalid"]) {
+      const cluster = await createCluster({ rootNodes: [{ url: "redis://" + host }] }).connect();
+      console.log(String(await cluster.incr("n")), String(await new Cluster([{ host }]).incr("n")));
+    }`;
   writeFileSync(join(folder, "main.js"), source);
   const words = ["--preload", "zerohop/register", "main.js"];
   const { stderr, stdout } = await runProgram("bun", words, { folder });
-  assert.equal(stdout + stderr, "2\n");
+  assert.equal(stdout + stderr, "2\n1 2\n1 2\n");
 });
 
 test("Bun's children and threads are refused, or share a tree", needsRuntime("bun"), async (t) => {
@@ -99,16 +103,20 @@ test("Bun's children and threads are refused, or share a tree", needsRuntime("bu
     import { Worker } from "node:worker_threads";
     spawnSync(process.execPath, ["client.js"], { stdio: "inherit" });
     await once(spawn(process.execPath, ["client.js"], { stdio: "inherit", env: {} }), "exit");
-    await once(new Worker(import.meta.dirname + "/client.js"), "exit");`;
+    await once(new Worker(import.meta.dirname + "/client.js"), "exit");
+    Bun.spawnSync([process.execPath, "client.js"], { stdout: "inherit" });
+    await Bun.spawn({ cmd: [process.execPath, "client.js"], stdout: "inherit", env: {} }).exited;
+    await Bun.$\`\${process.execPath} client.js\`;
+    await once(new globalThis.Worker(import.meta.dirname + "/client.js"), "close");`;
   writeFileSync(join(folder, "client.js"), client);
   writeFileSync(join(folder, "main.js"), main);
   // Or the server would be known as the kit's.
   const options = { folder, environment: { __ZEROHOP_KIT_LISTENERS: undefined } };
   const alone = await runProgram("bun", ["--preload", "zerohop/register", "main.js"], options);
-  assert.equal(alone.stdout, "refused\n".repeat(3), alone.stderr);
+  assert.equal(alone.stdout, "refused\n".repeat(7), alone.stderr);
   const words = [await executable(), "run", "--redirect", "--", "bun", "main.js"];
   const tree = await runProgram(process.execPath, words, options);
-  assert.equal(tree.stdout, "1\n2\n3\n", tree.stderr);
+  assert.equal(tree.stdout, "1\n2\n3\n4\n5\n6\n7\n", tree.stderr);
   assert.equal(server.store!.get("n"), null);
 });
 

@@ -14,6 +14,10 @@ export type Preload = { readonly path: string; readonly isLoaded: boolean };
 
 type Options = { readonly env?: NodeJS.ProcessEnv; readonly cwd?: unknown };
 type Spawning = Options & { file: string; args: string[]; envPairs?: string[] };
+type ShellCommand = { env(variables: unknown): unknown };
+type Bun = {
+  $: { (...template: unknown[]): ShellCommand; readonly ShellPromise: { prototype: ShellCommand } };
+};
 
 const THREAD_VARIABLES = "zerohop.threadVariables";
 
@@ -48,11 +52,6 @@ export function adaptChildren(additions: Additions, rewrite: Rewrite, preload: P
   // All asynchronous functions end here, also in their promisified forms.
   replace(childProcess.ChildProcess.prototype, "spawn", (_child, [first], _callers, real) => {
     const options = first as Spawning | undefined;
-    // Bun has an object in place of `envPairs`.
-    for (const key of Object.getOwnPropertySymbols(options ?? {})) {
-      if (key.description === "bunEnv")
-        Reflect.set(options!, key, extended(Reflect.get(options!, key)));
-    }
     if (options?.envPairs !== undefined) {
       const env = Object.fromEntries(options.envPairs.map((pair) => pair.split(/(?!^)=(.*)/s)));
       options.envPairs = Object.entries(extended(env)).map((pair) => pair.join("="));
@@ -72,7 +71,7 @@ export function adaptChildren(additions: Additions, rewrite: Rewrite, preload: P
       }
       return real();
     });
-  threads.Worker = new Proxy(threads.Worker, {
+  const adapter: ProxyHandler<typeof threads.Worker> = {
     construct(real, [file, options], target): object {
       const start = (own: unknown): object => Reflect.construct(real, [file, own], target);
       const env = isObject(options?.env) ? extended(options.env) : undefined;
@@ -91,6 +90,32 @@ export function adaptChildren(additions: Additions, rewrite: Rewrite, preload: P
         isLoaded || options?.execArgv ? start(options) : startWithOwnFlags(start, options),
       );
     },
+  };
+  threads.Worker = new Proxy(threads.Worker, adapter);
+  const { Bun: bun, Worker } = globalThis as { Bun?: Bun; Worker?: typeof threads.Worker };
+  if (bun === undefined) return;
+  Reflect.set(globalThis, "Worker", new Proxy(Worker!, adapter));
+  adaptBunChildren(bun, extended);
+}
+
+/** Bun's `node:child_process` ends in these functions too. */
+function adaptBunChildren(bun: Bun, extended: (env: NodeJS.ProcessEnv) => NodeJS.ProcessEnv): void {
+  for (const name of ["spawn", "spawnSync"])
+    replace(bun, name, (_bun, values, _callers, real) => {
+      const at = isObject(values[0]) ? 0 : 1;
+      const options = values[at] as Options | undefined;
+      values[at] = { ...options, env: extended(options?.env ?? process.env) };
+      return real();
+    });
+  replace(bun.$.ShellPromise.prototype, "env", (_shell, values, _callers, real) => {
+    values[0] = extended((values[0] as Options["env"]) ?? process.env);
+    return real();
+  });
+  // A command has the variables of its shell, unless its own `env` is called.
+  const variables = Object.getOwnPropertySymbols(bun.$).find((key) => key.description === "env");
+  if (variables === undefined) return;
+  bun.$ = new Proxy(bun.$, {
+    apply: (shell, _self, values) => shell(...values).env(Reflect.get(shell, variables)),
   });
 }
 
