@@ -80,7 +80,7 @@ function banner(entry: Entry): string {
   }
   // esbuild's own directive comes after the banner, where it has no effect.
   if (entry.commonJs !== undefined) lines.push('"use strict";');
-  lines.push(nodeCheck(entry));
+  if (!entry.takesOldNode) lines.push(nodeCheck(entry));
   return lines.join("\n");
 }
 
@@ -251,8 +251,12 @@ function withClassNames(source: string): string {
   );
 }
 
-function commonJsOf(bundled: string): Buffer {
-  const source = withClassNames(withBuiltins(bundled));
+function commonJsOf(bundled: string, { takesOldNode }: Entry): Buffer {
+  const source = withClassNames(
+    takesOldNode
+      ? bundled.replaceAll("process.getBuiltinModule", "require")
+      : withBuiltins(bundled),
+  );
   if (source.length <= READABLE_BYTES_MAX) return Buffer.from(source, "utf8");
   const names = EXPORTED_NAMES.exec(source)?.[0] ?? "";
   // Without a format, esbuild shortens only the names within functions.
@@ -300,7 +304,7 @@ async function bundle(entry: Entry): Promise<void> {
     write: false,
   });
   for (const file of result.outputFiles) {
-    const contents = isCommonJs ? commonJsOf(file.text) : file.contents;
+    const contents = isCommonJs ? commonJsOf(file.text, entry) : file.contents;
     replaceIfChanged(file.path, contents, executable && file.path.endsWith(".js"));
   }
   const notices = licenses(Object.keys(result.metafile.inputs));

@@ -19,6 +19,8 @@ export type Entry = {
   readonly bin?: string;
   /** CommonJS, which also starts faster. */
   readonly commonJs?: true;
+  /** Other people's programs load it, so it must not need `process.getBuiltinModule`. */
+  readonly takesOldNode?: true;
   /** Makes it a door, which holds only its own source: all that it imports is in this bundle. */
   readonly doorTo?: "engine" | "kit";
   /** Other bundles that it loads, where it would otherwise hold a copy of their source. */
@@ -86,7 +88,7 @@ const ENTRIES: readonly Entry[] = [
   },
   { name: "client", source: "src/entries/client.ts", commonJs: true, subpath: "./client" },
   { name: "kit", source: "src/entries/kit.ts", commonJs: true },
-  { name: "redirect", source: "src/entries/redirect.ts", commonJs: true },
+  { name: "redirect", source: "src/entries/redirect.ts", commonJs: true, takesOldNode: true },
   kitDoor("testing", { commonJs: true, subpath: "./testing" }),
   kitDoor("register", { commonJs: true, setupPath: "./register" }),
   kitDoor("ioredis", { commonJs: true, subpath: "./ioredis", wholeExport: "default" }),

@@ -48,10 +48,15 @@ function addressAt(at: number | string): string {
   return typeof at === "number" ? `localhost:${at}` : at;
 }
 
-function share(): void {
+/** What tells a child of the servers that listen now. */
+export function kitListenerVariables(): Record<string, string> {
   const open = openKitListeners();
-  if (open.length > 0) process.env[VARIABLE] = open.join("\n");
-  else delete process.env[VARIABLE];
+  return open.length > 0 ? { [VARIABLE]: open.join("\n") } : {};
+}
+
+function share(): void {
+  delete process.env[VARIABLE];
+  Object.assign(process.env, kitListenerVariables());
 }
 
 /** Takes "localhost:port", or a path. */

@@ -3,7 +3,8 @@
 import { StoreError } from "../api/errors.ts";
 import { fromBinary } from "../base/bytes.ts";
 import { type FolderAddress, hasAddress } from "../env/files/folder-address.ts";
-import { folderPorts } from "../env/folder-ports.ts";
+import { absolutePath } from "../env/files/paths.ts";
+import { ensuredFolders, folderPorts } from "../env/folder-ports.ts";
 import { warnApplication } from "../env/log.ts";
 import { realTime } from "../env/real-time.ts";
 import { atExit } from "../env/system.ts";
@@ -131,7 +132,9 @@ export async function useFolder(path: string, requested: RequestedOptions): Prom
       advice: "Name a folder outside the build's output, by an absolute path",
     });
   }
-  return use(dir, requested);
+  const server = await use(dir, requested);
+  ensuredFolders().set(server.port, absolutePath(path));
+  return server;
 }
 
 /**

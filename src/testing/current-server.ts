@@ -12,6 +12,10 @@ export function setGlobalServer(server: (() => TestServer) | null): void {
   holder[CURRENT] = server;
 }
 
+export function hasGlobalServer(): boolean {
+  return Boolean(holder[CURRENT]);
+}
+
 export function globalServer(): TestServer {
   const server = holder[CURRENT];
   if (server) return server();

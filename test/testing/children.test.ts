@@ -112,6 +112,41 @@ test("a child that loads the line has servers and rules of its own", () =>
     1,
   ));
 
+test("a child that loads the line reaches the kit's servers, whatever its environment", () =>
+  runs(`const server = await kit.startServer({ data: { k: "v" } });
+    const words = ["--import", "zerohop/register", file, "ioredis", server.port];
+    assert.equal(await child(words, { env: {} }), "OK\\n");
+    assert.equal(server.store.dbsize(), 0)`));
+
+test("a child reaches the server of a folder only if passThrough has named it", () =>
+  runs(`const user = \`require("zerohop").ensureServer({ dir: "data" }).then(async (server) => {
+      globalThis.ownPort = server.port;
+      const redis = new (require("ioredis"))(server.url, { retryStrategy: null });
+      await redis.on("error", ({ message }) => console.log(message)).ping().then(console.log, () => {});
+      redis.disconnect();
+      await server.close();
+    })\`;
+    assert.match(await child(["-e", user]), /ECONNREFUSED.*passThrough.{"dir":".*data"}/);
+    kit.passThrough({ dir: "data" });
+    assert.equal(await child(["-e", user]), "PONG\\n")`));
+
+test("a child runs on an older Node, or with --permission in its NODE_OPTIONS", () =>
+  runs(`require("node:fs").writeFileSync("old.cjs", "delete process.getBuiltinModule");
+    const old = { env: { NODE_OPTIONS: "--require ./old.cjs" } };
+    assert.match(await child([file, "ioredis", port], old), REFUSED);
+    const flag = process.version.startsWith("v20.") ? "--experimental-permission" : "--permission";
+    assert.equal(await child(["-p", "1"], { env: { NODE_OPTIONS: flag } }), "1\\n")`));
+
+test("under a preset, serverAt returns the server that the clients of REDIS_URL reach", () =>
+  runs(`await import("zerohop/setup");
+    const { REDIS_URL } = process.env;
+    assert.equal(kit.serverAt(), kit.globalServer());
+    assert.equal(kit.serverAt(REDIS_URL), kit.globalServer());
+    assert.throws(() => kit.serverAt(REDIS_URL + "/2"), /store.db/);
+    assert.notEqual(kit.serverAt(port), kit.globalServer());
+    await new (require("zerohop/ioredis"))(REDIS_URL).set("k", "v");
+    assert.equal(kit.serverAt(REDIS_URL).store.get("k"), "v")`));
+
 test("under run --redirect, a test's child has the servers of the tree", () =>
   runs(`assert.equal(await child([file, "ioredis", port]), "OK\\n")`, 0, [
     ...["node_modules/zerohop/dist/main.js", "run", "--redirect", process.execPath],
@@ -151,4 +186,32 @@ test("a line in globalSetup leaves the runner's workers alone", async () => {
   const words = [...JEST, "--globalSetup=./global.cjs", "--workerIdleMemoryLimit=4GB", "/workers/"];
   assert.match(await project.run(words, 1), /Tests: +1 passed/);
   assert.match(await vitest("workers", { globalSetup: "./global.cjs" }, 1), /Tests +1 passed/);
+});
+
+test("a line in globalSetup keeps its clients in memory, except at passThrough", async () => {
+  project.write({
+    "guarded.cjs": `require("zerohop/register"); ${WAYS}
+      module.exports = async () => {
+        const redis = new (require("ioredis"))(Number(port));
+        assert.equal(await redis.flushall(), "OK");
+        redis.disconnect();
+        assert.match(await child([file, "ioredis", port]), REFUSED);
+        kit.passThrough(port);
+        assert.match(await child([file, "unknown", port]), /REAL/);
+      };`,
+    "passed/a.test.js": `${WAYS} it("dials", async () => {
+      kit.passThrough(port);
+      assert.match((await require("node:net").connect(port).toArray()).join(), /REAL/);
+    }, 60000);`,
+  });
+  const words = [
+    ...JEST,
+    "--globalSetup=./guarded.cjs",
+    "--setupFiles=zerohop/jest",
+    "-i",
+    "/passed/",
+  ];
+  assert.match(await project.run(words, 2), /Tests: +1 passed/);
+  const settings = { globalSetup: "./guarded.cjs", setupFiles: ["zerohop/vitest"] };
+  assert.match(await vitest("passed", settings, 2), /Tests +1 passed/);
 });

@@ -5,7 +5,11 @@
  */
 import { ownFolder } from "../../env/engine-loader.ts";
 import { exists } from "../../env/files/paths.ts";
-import { openKitListeners, watchKitListeners } from "../../env/kit-listeners.ts";
+import {
+  kitListenerVariables,
+  openKitListeners,
+  watchKitListeners,
+} from "../../env/kit-listeners.ts";
 import { ListenerMarks } from "../../env/listener-marks.ts";
 import { adaptChildren, ownEnvironment } from "../../env/process/child-environments.ts";
 import { type Place, placesInEnvironment } from "./addresses.ts";
@@ -35,7 +39,8 @@ export function guardChildren(activeFile: () => FileRedirect | null): void {
       if (file === null || isInTree(env) || isRunnersWorker(env)) return {};
       parents.add(file);
       marks ??= new ListenerMarks();
-      return treeVariables(folder, settingsOf(file, marks), env);
+      // A child that loads `zerohop/register` ignores the settings.
+      return { ...kitListenerVariables(), ...treeVariables(folder, settingsOf(file, marks), env) };
     },
     (words, cwd) => (activeFile() === null ? [...words] : treeCommand(folder, words, cwd)),
     { path: `${folder}/${PRELOAD_FILE}`, isLoaded: false },

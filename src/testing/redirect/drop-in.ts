@@ -98,6 +98,7 @@ export class DropIn {
     beginTrips(ioredis.prototype, trips, ({ options }) => !servers.isClusterNode(options));
     beginTrips(ioredis.Cluster.prototype, trips, () => true);
     this.copies.set(file, ioredis);
+    file.hasDropIn = true;
     return ioredis;
   }
 

@@ -1,11 +1,16 @@
 /** What one test file has redirected: which connections stay in memory, and where they go. */
+
+import { StoreError } from "../../api/errors.ts";
 import type { Dial, Dialed } from "../../env/dial-hooks.ts";
-import { forgetClosedKitListeners } from "../../env/kit-listeners.ts";
+import { forgetClosedKitListeners, kitListenerAt } from "../../env/kit-listeners.ts";
 import { setFakeTimer } from "../../env/same-turn.ts";
 import { type Sandbox, vitestFileOf } from "../../env/sandbox.ts";
 import { DialedSocket } from "../../env/sockets/in-process/memory-socket-dial.ts";
 import { refusedError } from "../../env/sockets/refused-error.ts";
+import { globalServer, hasGlobalServer } from "../current-server.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
+import type { TestServer } from "../types.ts";
+import { addressOf, databaseOf, type Place } from "./addresses.ts";
 import { ClusterSeeds } from "./cluster-seeds.ts";
 import { FileServers } from "./file-servers.ts";
 import { dialingClient } from "./known-clients.ts";
@@ -22,6 +27,8 @@ export class FileRedirect {
   /** How often each has been loaded. */
   readonly lines: Map<Line, number> = new Map();
   isFinished = false;
+  /** The clients of `zerohop/ioredis` stay in memory even at a port of the kit. */
+  hasDropIn = false;
   /** Kept, since the runner may dismantle the sandbox of a finished file. */
   env: NodeJS.ProcessEnv;
   private vitestFile: string | undefined;
@@ -30,7 +37,23 @@ export class FileRedirect {
     this.sandbox = sandbox;
     this.env = sandbox.process.env;
     this.vitestFile = vitestFileOf(sandbox);
-    this.servers = new FileServers(engine, sandbox, { beforeInput: () => this.followRunner() });
+    this.servers = new FileServers(engine, sandbox, {
+      beforeInput: () => this.followRunner(),
+      standingFor: (place) => this.globalServerAt(place),
+    });
+  }
+
+  /** The server of a preset or of `startGlobalServer`, if the clients of this place reach it. */
+  private globalServerAt(place: Place): TestServer | null {
+    const isInMemory =
+      this.hasDropIn || this.lines.has("ioredis") || this.routes.of(place) === "memory";
+    if (isInMemory || !hasGlobalServer() || !kitListenerAt(addressOf(place))) return null;
+    const server = globalServer();
+    if (addressOf(server) !== addressOf(place)) return null;
+    if (databaseOf(place) === 0) return server;
+    throw new StoreError(
+      "OPTION address: for this server's database, use globalServer().store.db(n)",
+    );
   }
 
   /** A runner that keeps its modules runs the lines again. The first of them begins the next file. */

@@ -40,6 +40,8 @@ export type Asker = {
 type Common = {
   /** Called before a server reads from a client. */
   beforeInput(): void;
+  /** The server on a real port that the clients of this place reach instead, or null. */
+  standingFor(place: Place): TestServer | null;
   readonly directives: ServerOptions;
 };
 
@@ -56,7 +58,7 @@ export class FileServers {
   private readonly clusters: Map<string, Endpoint> = new Map();
 
   constructor(engine: LazyEngine, sandbox: Sandbox, common: Partial<Common>) {
-    this.common = { beforeInput: () => {}, directives: {}, ...common };
+    this.common = { beforeInput: () => {}, standingFor: () => null, directives: {}, ...common };
     this.engine = engine;
     this.sandbox = sandbox;
     this.defer = deferInSameTurn(sandbox);
@@ -140,13 +142,18 @@ export class FileServers {
     const isSeed =
       this.clusters.has(addressOf(place)) && !this.servers.get(addressOf(place))?.isUsed;
     if (seeds !== null || isSeed) return this.at(this.clusterOf(places)).forTest(0);
-    return this.at(place).forTest(databaseOf(place));
+    return this.oneForTest(place);
+  }
+
+  private oneForTest(place: Place): TestServer {
+    return this.common.standingFor(place) ?? this.at(place).forTest(databaseOf(place));
   }
 
   /** The only server, with the database that the environment names for it. */
   private defaultForTest(): TestServer {
     const places = placesInEnvironment(this.sandbox.process.env);
-    const server = this.onlyServer() ?? this.at(places[0] ?? {});
+    const server = this.onlyServer();
+    if (server === undefined) return this.oneForTest(places[0] ?? {});
     const named = places.find((place) => this.servers.get(addressOf(place)) === server);
     return server.forTest(databaseOf(named ?? {}));
   }

@@ -3,13 +3,20 @@ import { type Caller, type Dial, hasDialHooks } from "../../env/dial-hooks.ts";
 import type { Diversion, DivertHooks } from "../../env/divert-hooks.ts";
 import { type EnvFile, envFiles, workingDirectory } from "../../env/files/env-files.ts";
 import { settleEnvFiles } from "../../env/files/env-reads.ts";
-import { folderPorts } from "../../env/folder-ports.ts";
+import { ensuredFolders, folderPorts } from "../../env/folder-ports.ts";
 import { isMarked } from "../../env/listener-marks.ts";
 import { warnApplication } from "../../env/log.ts";
 import { onBunClientUse } from "../../env/runtime.ts";
 import { refusedError } from "../../env/sockets/refused-error.ts";
 import type { WriteGuard } from "../../env/write-guard.ts";
-import { addressOf, databaseOf, endpointOf, type Place, placesInEnvironment } from "./addresses.ts";
+import {
+  addressOf,
+  databaseOf,
+  endpointOf,
+  folderPlace,
+  type Place,
+  placesInEnvironment,
+} from "./addresses.ts";
 import { ClusterSeeds } from "./cluster-seeds.ts";
 import { judgeFirstBytes } from "./first-bytes.ts";
 import { dialingClient, isCliDialing, isServerDialing } from "./known-clients.ts";
@@ -28,6 +35,11 @@ const BUN_WARNING =
 function isFolderServer(place: Place): boolean {
   const { host, port } = endpointOf(place);
   return !place.path && host === "localhost" && folderPorts().has(port);
+}
+
+/** The folder whose server `ensureServer` has found at this place. */
+function folderAt(place: Place): string | undefined {
+  return isFolderServer(place) ? ensuredFolders().get(endpointOf(place).port) : undefined;
 }
 
 export class TreeMember implements DivertHooks {
@@ -86,8 +98,7 @@ export class TreeMember implements DivertHooks {
     const place = { host: options.host, path: options.path, port: options.port };
     const client = dialingClient(callers);
     const decision = this.routes.decide(place, client, this.env);
-    const marks = this.settings?.marks;
-    if (decision === "network" || (marks && isMarked(marks, addressOf(place)))) return null;
+    if (decision === "network" || this.isOpenedByTest(place)) return null;
     if (decision === "other") {
       if (isServerDialing(callers) || isFolderServer(place)) return null;
       const isProjects = client !== "http" && addressOf(place) === this.projectAddress;
@@ -110,12 +121,20 @@ export class TreeMember implements DivertHooks {
     };
   }
 
+  /** True for a server of the kit that has started after this child, or a folder of `passThrough`. */
+  private isOpenedByTest(place: Place): boolean {
+    const [marks, dir] = [this.settings?.marks, folderAt(place)];
+    if (dir !== undefined && this.routes.of(folderPlace(dir)) === "network") return true;
+    return marks !== undefined && isMarked(marks, addressOf(place));
+  }
+
   private childRefusal(place: Place): Error {
+    const dir = folderAt(place);
+    const address = JSON.stringify(dir === undefined ? addressOf(place) : { dir });
     const error = refusedError(
       place,
       "a test's child process or worker reaches only the test kit's servers. Run the tests under " +
-        `zerohop run --redirect, or call passThrough(${JSON.stringify(addressOf(place))}) ` +
-        "before it starts",
+        `zerohop run --redirect, or call passThrough(${address}) before it starts`,
     );
     this.warnOnce(error.message);
     return error;

@@ -55,6 +55,17 @@ export type Header = {
 /** The search for a program fails at a folder whose name is too long. */
 const NAME_PIECES = /.{1,200}/g;
 const SETTINGS = new RegExp(`(?<=${SETTINGS_MARK})[\\w-]+`, "g");
+const PERMISSION = /^--(?:experimental-)?permission$/;
+
+/** Lets a process under Node's --permission read the preload. */
+function grantOf(folder: string): string {
+  return `--allow-fs-read=${absolutePath(folder, PRELOAD_FILE)}`;
+}
+
+/** As one word of `NODE_OPTIONS`. */
+function quoted(text: string): string {
+  return `"${text.replace(/["\\]/g, "\\$&")}"`;
+}
 
 function withOption(options: string | undefined, option: string): string {
   return options?.includes(option) ? options : `${options ?? ""} ${option}`.trim();
@@ -68,9 +79,11 @@ export function treeVariables(
 ): Record<string, string> {
   const text = Buffer.from(JSON.stringify(settings)).toString("base64url");
   const marked = `${folder}/${SETTINGS_MARK}`;
-  const preload = `${marked}${text}/../${PRELOAD_FILE}`.replace(/["\\]/g, "\\$&");
+  const preload = `${marked}${text}/../${PRELOAD_FILE}`;
+  const options = withOption(env["NODE_OPTIONS"], `--require ${quoted(preload)}`);
+  const needsGrant = options.split(" ").some((word) => PERMISSION.test(word));
   const variables = {
-    NODE_OPTIONS: withOption(env["NODE_OPTIONS"], `--require "${preload}"`),
+    NODE_OPTIONS: needsGrant ? withOption(options, quoted(grantOf(folder))) : options,
     BUN_OPTIONS: withOption(
       env["BUN_OPTIONS"],
       `"--preload=${isWindows ? folder.replaceAll("\\", "/") : folder}/${PRELOAD_FILE}"`,
@@ -108,8 +121,8 @@ export function treeCommand(folder: string, words: readonly string[], cwd: strin
     rest.some((word, i) => (end < 0 || i < end) && flag.test(word));
   if (!isWindows && has(/^--run(?:=|$)/) && hasPinnedNode(foldersAbove(absolutePath(cwd))))
     return [`${folder}/${WRAPPER_FOLDERS.node}/node`, ...rest];
-  const grant = `--allow-fs-read=${absolutePath(folder, PRELOAD_FILE)}`;
-  const needsGrant = has(/^--(?:experimental-)?permission$/) && !rest.includes(grant);
+  const grant = grantOf(folder);
+  const needsGrant = has(PERMISSION) && !rest.includes(grant);
   return needsGrant ? [program, grant, ...rest] : [...words];
 }
 
