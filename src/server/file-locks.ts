@@ -41,6 +41,11 @@ function dirLock(config: Config, mode: string, name: string): WantedLock {
   };
 }
 
+function logLockName(config: Config): string {
+  const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
+  return file === "appendonlydir.appendonly.aof" ? DIR_LOCK : fromBinary(file);
+}
+
 function clusterFileLock(config: Config): WantedLock {
   const path = config.text("cluster-config-file");
   return {
@@ -96,8 +101,7 @@ export class FileLocks {
     if (config.flag("cluster-enabled")) locks.push(clusterFileLock(config));
     // A rewrite by one server would remove the file that the other one still appends to.
     if (config.appendOnly) {
-      const file = `${config.text("appenddirname")}.${config.text("appendfilename")}`;
-      const name = file === "appendonlydir.appendonly.aof" ? DIR_LOCK : fromBinary(file);
+      const name = logLockName(config);
       if (locks.every((lock) => lock.name !== name))
         locks.push(dirLock(config, "appendonly", name));
     }
@@ -146,7 +150,9 @@ export class FileLocks {
       if (lock.kind === "held") this.releases.set(key, lock.release);
     }
     for (const [key, release] of this.releases) {
-      if (wanted.has(key)) continue;
+      // The log's open file stays in the earlier `dir` until a rewrite.
+      const mayBeOpen = config.appendOnly && key.endsWith(`\0${logLockName(config)}`);
+      if (wanted.has(key) || mayBeOpen) continue;
       this.releases.delete(key);
       release();
     }

@@ -151,6 +151,19 @@ describe("the default save points", { ...needsOurs(), ...needsPosix("signals") }
     assert.deepEqual(readdirSync(dir).sort(), ["appendonlydir", "dump.rdb"]);
   });
 
+  test("a log that is still open keeps its lock after CONFIG SET dir", async (t) => {
+    const options = { save: "", appendonly: "yes", "enable-protected-configs": "yes" };
+    const dir = folder(t);
+    const server = await start(dir, options);
+    const client = await server.connect();
+    const isLocked = (): boolean => readdirSync(dir).some((name) => name.includes(".lock."));
+    assert.equal(await say(client, "CONFIG", "SET", "dir", folder(t)), "+OK");
+    assert.ok(isLocked());
+    assert.equal(await say(client, "CONFIG", "SET", "appendonly", "no"), "+OK");
+    assert.ok(!isLocked());
+    await server.stop();
+  });
+
   test("a server that cannot write its folder does not start", async (t) => {
     const dir = folder(t);
     chmodSync(dir, 0o555);
