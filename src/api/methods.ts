@@ -95,8 +95,10 @@ export type PreparedCall = {
 export function prepare(name: MethodName, given: readonly unknown[]): PreparedCall {
   const args = ownArguments(name, given);
   const { asBuffers, command, decode, encode, read } = CODECS[name];
-  const words = [command, ...encode(...args)];
-  for (let i = 1; i < words.length; i++) checkWord(words[i], i);
+  const encoded = encode(...args);
+  const words = new Array<Word>(1 + encoded.length);
+  words[0] = command;
+  for (let i = 1; i < words.length; i++) checkWord((words[i] = encoded[i - 1]!), i);
   return {
     words,
     asBuffers,

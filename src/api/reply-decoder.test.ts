@@ -115,3 +115,26 @@ test("a long reply in small pieces is copied a bounded number of times", (t) => 
     assert.ok(copied <= 3 * wire.length, `${copied} bytes for ${wire.length}`);
   }
 });
+
+test("a Buffer has memory of its own", () => {
+  const decoder = new ReplyDecoder((text) => new Error(text));
+  for (const length of [0, 5, 100, 5000]) {
+    const bytes = decoder.open(line(`$${length}\r\n${"x".repeat(length)}`)).value(true) as Buffer;
+    assert.deepEqual([bytes.length, bytes.buffer.byteLength], [length, length]);
+  }
+});
+
+test("a record has its own names, whatever records came before", () => {
+  const seed = testSeed(1);
+  const random = new Random(seed);
+  const decoder = new ReplyDecoder((text) => new Error(text));
+  // The UTF-8 of the first is the Latin-1 of the second.
+  const parts = ["é", "Ã©", "a", "b", "Aa", "BB", "", "__proto__", "x".repeat(31)];
+  for (let round = 0; round < 3000; round++) {
+    const names = Array.from({ length: 4 }, () => random.pick(parts) + random.pick(parts));
+    const pairs = names.map((name, i) => `$${Buffer.byteLength(name)}\r\n${name}\r\n$1\r\n${i}`);
+    const record = decoder.open(line(["%4", ...pairs].join("\r\n"))).record();
+    const wanted = new Map(names.map((name, i) => [name, String(i)]));
+    assert.deepEqual(Object.entries(record), [...wanted], seedText(seed));
+  }
+});

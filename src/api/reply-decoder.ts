@@ -33,6 +33,12 @@ const ZERO = 48;
 /** An integer with at most this many digits is always a safe number. */
 const SAFE_DIGITS = 15;
 const LOOP_BYTES_MAX = 32;
+const NAME_BYTES_MAX = 32;
+/** V8 makes a dictionary of a new array that is far longer. */
+const PRESIZED_ITEMS_MAX: number = 1 << 20;
+
+/** Recent names of records' fields, by a hash of their bytes. */
+const names: string[] = new Array<string>(512).fill("");
 
 /** Decodes a whole reply that is no error, from the decoder's place. */
 export type Reading = (decoder: ReplyDecoder) => unknown;
@@ -59,10 +65,29 @@ export class ReplyDecoder extends ElementReader {
     this.readValue();
     const record: Record<string, string> = Object.create(null);
     for (let left = this.count; left > 0; left--) {
-      const name = this.value(false) as string;
+      const name = this.name();
       record[name] = this.value(false) as string;
     }
     return record;
+  }
+
+  /** Like `value`. A name that was a key before is a faster key than an equal new string. */
+  private name(): string {
+    const { at, bytes } = this;
+    this.readLine();
+    if (this.mark !== BULK || this.count > NAME_BYTES_MAX)
+      return this.open(bytes, at).value(false) as string;
+    let hash = 0;
+    for (let i = 0; i < this.count; i++)
+      hash = (31 * hash + bytes[this.at + i]!) & (names.length - 1);
+    const name = names[hash]!;
+    let same = 0;
+    while (same < name.length && name.charCodeAt(same) === (bytes[this.at + same]! << 24) >> 24)
+      same++;
+    if (same !== this.count || same !== name.length)
+      return (names[hash] = this.bulk(0, false) as string);
+    this.at += same + 2;
+    return name;
   }
 
   private other(asBuffers: boolean): unknown {
@@ -98,8 +123,8 @@ export class ReplyDecoder extends ElementReader {
     const { count, mark } = this;
     if (count < 0) return null;
     if (mark !== MAP) {
-      const list: unknown[] = [];
-      for (let left = count; left > 0; left--) list.push(this.value(asBuffers));
+      const list = new Array<unknown>(Math.min(count, PRESIZED_ITEMS_MAX));
+      for (let i = 0; i < count; i++) list[i] = this.value(asBuffers);
       return list;
     }
     const map = new Map<unknown, unknown>();
@@ -127,7 +152,8 @@ export function stringOf(
 ): string | Buffer {
   if (!asBuffer) return textOf(source, start, end);
   const n = end - start;
-  const bytes = Buffer.allocUnsafe(n);
+  // A Buffer from Node's pool would keep the whole pool alive.
+  const bytes = Buffer.allocUnsafeSlow(n);
   // For a few bytes, a loop is cheaper than creating a view.
   if (n > LOOP_BYTES_MAX) bytes.set(source.subarray(start, end));
   else for (let i = 0; i < n; i++) bytes[i] = source[start + i]!;

@@ -300,19 +300,20 @@ function incremented<N>([value, applied]: [N, N]): Incremented<N> {
   return { value, applied };
 }
 
-function addComparison(words: Word[], options: CompareOptions): void {
-  for (const name of COMPARISONS) {
-    const value = options[name];
-    if (value !== undefined) words.push(name, value);
-  }
+/** Options are read by their names, which is several times faster than a loop over those. */
+function addComparison(words: Word[], { IFDEQ, IFDNE, IFEQ, IFNE }: CompareOptions): void {
+  if (IFEQ !== undefined) words.push("IFEQ", IFEQ);
+  if (IFNE !== undefined) words.push("IFNE", IFNE);
+  if (IFDEQ !== undefined) words.push("IFDEQ", IFDEQ);
+  if (IFDNE !== undefined) words.push("IFDNE", IFDNE);
 }
 
 /** Appends the expiry option, if there is one. */
-export function addExpiry(words: Word[], options: ExpiryOptions): void {
-  for (const name of EXPIRY) {
-    const time = options[name];
-    if (time !== undefined) words.push(name, time);
-  }
+export function addExpiry(words: Word[], { EX, EXAT, PX, PXAT }: ExpiryOptions): void {
+  if (EX !== undefined) words.push("EX", EX);
+  if (PX !== undefined) words.push("PX", PX);
+  if (EXAT !== undefined) words.push("EXAT", EXAT);
+  if (PXAT !== undefined) words.push("PXAT", PXAT);
 }
 
 function getexWords(key: Text, options: GetexOptions): Word[] {

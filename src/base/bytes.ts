@@ -243,12 +243,13 @@ export function decimalDigits(n: number): number {
   return digits;
 }
 
-interface Latin1Access {
+interface TextAccess {
+  utf8Write(this: Uint8Array, text: string, at: number, length: number): number;
   latin1Slice(this: Uint8Array, start: number, end: number): string;
   latin1Write(this: Uint8Array, text: string, at: number, length: number): number;
 }
 // Node gives these to Buffer, but they work on any Uint8Array without making a view first.
-const { latin1Slice, latin1Write } = Buffer.prototype as unknown as Latin1Access;
+const { latin1Slice, latin1Write, utf8Write } = Buffer.prototype as unknown as TextAccess;
 
 /** The bytes of a range as text. */
 export function latin1(buf: Uint8Array, start: number, end: number): string {
@@ -290,6 +291,18 @@ export function writeLatin1(buf: Uint8Array, at: number, text: string): number {
   if (text.length > 24) return at + latin1Write.call(buf, text, at, text.length);
   for (let i = 0; i < text.length; i++) buf[at + i] = text.charCodeAt(i);
   return at + text.length;
+}
+
+/** Like `writeLatin1`, for a short text. False if it is not ASCII. */
+export function writeAscii(buf: Uint8Array, at: number, text: string): boolean {
+  let all = 0;
+  for (let i = 0; i < text.length; i++) all |= buf[at + i] = text.charCodeAt(i);
+  return all < 128;
+}
+
+/** Returns the number of bytes, unlike the others. */
+export function writeUtf8(buf: Uint8Array, at: number, text: string): number {
+  return utf8Write.call(buf, text, at, buf.length - at);
 }
 
 export function latin1Bytes(text: string): Uint8Array {

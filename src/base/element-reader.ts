@@ -91,6 +91,21 @@ export class ElementReader {
 
   /** Like `read`, but stops before the body of a bulk string. */
   readLine(): boolean {
+    const { at, bytes } = this;
+    // Most elements are strings of under 1,000 bytes. This much is inlined into the callers' loops.
+    if (at + 6 > bytes.length || bytes[at] !== BULK) return this.readAnyLine();
+    let end = at + 1;
+    let count = 0;
+    for (; end < at + 4 && (bytes[end]! - ZERO) >>> 0 <= 9; end++)
+      count = 10 * count + bytes[end]! - ZERO;
+    if (end === at + 1 || bytes[end] !== CR) return this.readAnyLine();
+    this.mark = BULK;
+    this.count = count;
+    this.at = end + 2;
+    return true;
+  }
+
+  private readAnyLine(): boolean {
     const { bytes } = this;
     const last = bytes.length - 1;
     if (this.at > last) return false;

@@ -2,7 +2,7 @@
  * Cuts bytes that come in pieces into whole replies. It reads each element once and copies each
  * byte at most four times, however the pieces are cut. A reply within one piece is not copied.
  */
-import { ATTRIBUTES, ElementReader, NO_REPLY } from "./element-reader.ts";
+import { ATTRIBUTES, ElementReader, NO_REPLY, ProtocolError } from "./element-reader.ts";
 
 const LF = 10;
 /** The value of `wanted` until a piece with the end of a line has come. */
@@ -55,6 +55,24 @@ export class ReplySplitter {
   /** Like `next`, but returns a view of the reply, or null. */
   take(): Buffer | null {
     return this.next() ? this.bytes.subarray(this.start, this.end) : null;
+  }
+
+  /** Adds a copy of a chunk, and returns the replies that are whole. Null if it is no reply. */
+  takeAll(chunk: Uint8Array, length: number): Buffer[] | null {
+    const replies: Buffer[] = [];
+    this.push(Buffer.from(chunk.subarray(0, length)));
+    try {
+      for (let reply = this.take(); reply !== null; reply = this.take()) replies.push(reply);
+    } catch (error) {
+      if (error instanceof ProtocolError) return null;
+      throw error;
+    }
+    return replies;
+  }
+
+  /** The size of the element that has come in part, if that is known. */
+  get awaited(): number {
+    return this.wanted === LINE_END ? 0 : this.wanted;
   }
 
   /** After `next` has returned false: copies what is still needed of the last piece. */

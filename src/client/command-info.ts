@@ -51,7 +51,7 @@ function asText(word: Word | undefined): unknown {
 }
 
 export function lowerWord(word: Word | undefined): string {
-  return String(asText(word)).toLowerCase();
+  return (typeof word === "string" ? word : String(asText(word))).toLowerCase();
 }
 
 function addKeys(keys: Word[], spec: KeySpec, words: Request): void {
@@ -123,8 +123,8 @@ export function provesWrite(words: Request, reply: ElementReader): boolean {
 }
 
 function maySkipWrite(word: Word, at: number): boolean {
-  const isShortText = typeof word !== "number" && typeof word !== "bigint" && word.length <= 8;
-  return at >= 2 && isShortText && MAY_SKIP_WRITE.test(String(asText(word)));
+  if (at < 2 || typeof word === "number" || typeof word === "bigint") return false;
+  return (word.length === 4 || word.length === 8) && MAY_SKIP_WRITE.test(String(asText(word)));
 }
 
 export function waitsForWrites({ name }: Info): boolean {

@@ -9,6 +9,7 @@ import {
   openSocket,
   type TlsOptions,
 } from "../env/sockets/client-socket.ts";
+import { RequestText } from "../protocol/request-text.ts";
 import { type ServerReply, treeOf } from "./reply-reader.ts";
 import { itemsOf, stringOf } from "./reply-values.ts";
 
@@ -32,7 +33,7 @@ export abstract class Waiting {
   /** Takes a reply, after which `left` more follow. The next read overwrites its bytes. */
   abstract take(bytes: Buffer, start: number, end: number, left: number): void;
   /** The connection has closed before the last reply. */
-  abstract lose(reason: Error): void;
+  abstract lose(reason: Error, isSent: boolean): void;
 }
 
 /** For a reply that must outlast the next read. */
@@ -76,18 +77,15 @@ class Promised<Result> extends Waiting {
   }
 }
 
-/** A longer string is written by itself, since it may be as long as a string can be. */
-const JOINED_LENGTH_MAX: number = 1 << 16;
+/** A longer word is sent from where it is. */
+const COPIED_LENGTH_MAX: number = 1 << 16;
 const CONNECT_MS = 10_000;
 const TICK_MS = 100;
+const SPARE_OUTPUTS_MAX = 8;
+const SETTLED = Promise.resolve();
 
-/** Ends the line before a word, and announces that word. */
-function bulkHead(length: number): string {
-  return ["\r\n$", length, "\r\n"].join("");
-}
-
-/** A request is joined from few strings, each of which is flat. */
-const BULK_HEADS: readonly string[] = Array.from({ length: 256 }, (_, length) => bulkHead(length));
+/** A connection has a buffer only until its turn's requests have left. */
+const spareOutputs: RequestText[] = [];
 
 export class Connection {
   readonly place: Endpoint;
@@ -114,8 +112,11 @@ export class Connection {
   readonly ended: Promise<void>;
   private readonly socket: ClientSocket;
   private readonly replies: ReplySplitter = new ReplySplitter();
+  private output: RequestText | null = null;
   private first: Waiting | null = null;
   private last: Waiting | null = null;
+  /** The first of those whose requests are all still in `output`. */
+  private unsent: Waiting | null = null;
   /** Counted in ticks, so that a stall of this process does not count against the server. */
   silentMs = 0;
   private stopTicks: (() => void) | null = null;
@@ -176,11 +177,12 @@ export class Connection {
   /** Sends requests with nothing between them. `waiting` gets their replies. */
   submit(requests: readonly (readonly Word[])[], waiting: Waiting): void {
     if (!this.isOpen) {
-      waiting.lose(new Error("Server closed the connection"));
+      waiting.lose(new Error("Server closed the connection"), false);
       return;
     }
     if (!waiting.isProbe && this.first?.isProbe) [this.first.isProbe, this.silentMs] = [false, 0];
-    for (const words of requests) this.send(words);
+    this.unsent ??= waiting;
+    for (let i = 0; i < requests.length; i++) this.send(requests[i]!);
     this.stopTicks ??= repeat(TICK_MS, () => this.tick());
     waiting.left = requests.length;
     if (this.last === null) this.first = waiting;
@@ -202,27 +204,36 @@ export class Connection {
     return new Promise((done) => last.watchers!.push(done));
   }
 
-  /** Sends a request whose replies go to `onPush`. */
+  /** Sends a request whose replies go to `onPush`. Those of one turn leave together. */
   send(words: readonly Word[]): void {
-    let text = `*${words.length}`;
-    for (const word of words) {
-      const data = typeof word === "object" ? word : `${word}`;
-      const length = typeof word === "string" ? Buffer.byteLength(word) : data.length;
-      text += length < BULK_HEADS.length ? BULK_HEADS[length] : bulkHead(length);
-      if (typeof data === "string" && text.length + data.length <= JOINED_LENGTH_MAX) {
-        text += data;
-        continue;
-      }
-      this.socket.write(text);
-      this.socket.write(data);
-      text = "";
+    if (this.output === null) void SETTLED.then(this.flush);
+    const output = (this.output ??= spareOutputs.pop() ?? new RequestText());
+    output.begin(words.length);
+    for (let i = 0; i < words.length; i++) {
+      const word = words[i]!;
+      if (typeof word === "string") {
+        if (word.length <= COPIED_LENGTH_MAX) output.utf8(word);
+        else output.refer([Buffer.from(word)], Buffer.byteLength(word));
+      } else if (typeof word !== "object") output.text(`${word}`);
+      else if (word.length <= COPIED_LENGTH_MAX) output.word(word, 0, word.length);
+      else output.refer([word], word.length);
     }
-    this.socket.write(`${text}\r\n`);
+    if (output.isLong) this.flush();
   }
+
+  private readonly flush = (): void => {
+    const { output } = this;
+    if (output === null) return;
+    this.output = null;
+    this.unsent = null;
+    this.socket.write(output.take());
+    if (spareOutputs.length < SPARE_OUTPUTS_MAX) spareOutputs.push(output);
+  };
 
   /** Like `send`, for requests that are encoded already. Resolves when there is room for more. */
   sendBytes(bytes: Uint8Array): Promise<void> {
-    this.socket.write(bytes);
+    this.flush();
+    this.socket.write([bytes]);
     return this.socket.drained();
   }
 
@@ -286,6 +297,7 @@ export class Connection {
   end(): void {
     this.isOpen = false;
     this.isTrusted = false;
+    this.flush();
     this.socket.end();
   }
 
@@ -303,9 +315,9 @@ export class Connection {
     this.isTrusted = false;
     this.stopTicks?.();
     this.socket.destroy();
-    for (let each = this.first; each !== null; each = this.first) {
+    for (let each = this.first, isSent = true; each !== null; each = this.first) {
       const watchers = this.shift(each);
-      each.lose(reason);
+      each.lose(reason, (isSent &&= each !== this.unsent));
       for (const done of watchers ?? []) done();
     }
   }

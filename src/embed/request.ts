@@ -12,17 +12,12 @@
 import type { Word } from "../api/words.ts";
 import { isUint8Array, trueLength, wrongWord } from "../api/words.ts";
 import { Args } from "../base/args.ts";
+import { writeAscii, writeUtf8 } from "../base/bytes.ts";
 import { bigStart, makeBigBlock } from "../keyspace/values/big-string.ts";
 import { BIG_ARGUMENT_BYTES } from "../limits.ts";
 import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT } from "../memory/layout.ts";
 import { ADMITTED, LATER, type ParserLimits } from "../protocol/parser.ts";
-
-type Utf8Access = {
-  utf8Write(this: Uint8Array, text: string, at: number, length: number): number;
-};
-// Node gives this to Buffer, but it works on any Uint8Array without making a view first.
-const { utf8Write } = Buffer.prototype as unknown as Utf8Access;
 
 const INITIAL_BYTES = 65536;
 /** A scratch buffer that grew beyond this is given up after the call. */
@@ -126,15 +121,8 @@ export class RequestWriter {
     const start = this.at;
     if (start + length * UTF8_BYTES_PER_CHAR > this.args.buffer.length) this.grow(length * 3);
     const { buffer } = this.args;
-    for (let i = 0; i < length; i++) {
-      const code = text.charCodeAt(i);
-      if (code > 127) {
-        this.added(start, start + utf8Write.call(buffer, text, start, buffer.length - start));
-        return;
-      }
-      buffer[start + i] = code;
-    }
-    this.added(start, start + length);
+    const isAscii = writeAscii(buffer, start, text);
+    this.added(start, start + (isAscii ? length : writeUtf8(buffer, start, text)));
   }
 
   private addLongText(text: string): void {
@@ -142,14 +130,13 @@ export class RequestWriter {
     if (text.length > BIG_ARGUMENT_BYTES / UTF8_BYTES_PER_CHAR) {
       const bytes = Buffer.byteLength(text, "utf8");
       if (bytes > BIG_ARGUMENT_BYTES) {
-        this.addBig(bytes, (to, at) => utf8Write.call(to, text, at, bytes));
+        this.addBig(bytes, (to, at) => writeUtf8(to.subarray(at, at + bytes), 0, text));
         return;
       }
     }
     const start = this.at;
     if (start + most > this.args.buffer.length) this.grow(most);
-    const { buffer } = this.args;
-    this.added(start, start + utf8Write.call(buffer, text, start, buffer.length - start));
+    this.added(start, start + writeUtf8(this.args.buffer, start, text));
   }
 
   private addBytes(bytes: Uint8Array): void {

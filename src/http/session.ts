@@ -9,6 +9,7 @@ import type { Link } from "../env/env.ts";
 import { feedInput } from "../env/sockets/buffers/feed-input.ts";
 import { soon } from "../env/system.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
+import { pipelineBytes } from "../protocol/request.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import { LIMITS, SMALL_BYTES } from "../server/session/memory-pressure.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
@@ -91,14 +92,9 @@ export class RestSession implements Link {
   }
 
   send(commands: readonly Words[], isStreaming = false): void {
-    let text = "";
-    for (const words of commands) {
-      text += `*${words.length}\r\n`;
-      for (const word of words) text += `$${word.length}\r\n${word}\r\n`;
-    }
     this.room = REST_REPLY_BYTES_MAX;
     this.isStreaming = isStreaming;
-    if (this.ending === null) feedInput(this.client!, text);
+    if (this.ending === null) feedInput(this.client!, pipelineBytes(commands));
   }
 
   get isShortOfMemory(): boolean {

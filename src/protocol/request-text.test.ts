@@ -17,3 +17,14 @@ test("an integer is written exactly, up to the largest that a command takes", ()
     assert.equal(latin1(text.bytes, 0, text.length), `$${digits.length}\r\n${digits}\r\n`);
   }
 });
+
+test("a string is written as UTF-8, at every length", () => {
+  const text = new RequestText();
+  for (const end of ["", "a", "é", "\u0141", "😀", "\ud800"])
+    for (const length of [0, 8, 9, 30, 31, 32, 98, 5000]) {
+      const word = "x".repeat(length) + end;
+      text.utf8(word);
+      const wanted = Buffer.from(`$${Buffer.byteLength(word)}\r\n${word}\r\n`);
+      assert.deepEqual(Buffer.concat(text.take()), wanted);
+    }
+});

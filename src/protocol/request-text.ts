@@ -1,14 +1,24 @@
 /** Commands as requests of RESP, in a buffer that is used again and again. */
 
-import { copyBytes, copyLong, decimalDigits, writeDecimal } from "../base/bytes.ts";
+import {
+  copyBytes,
+  copyLong,
+  decimalDigits,
+  writeAscii,
+  writeDecimal,
+  writeLatin1,
+  writeUtf8,
+} from "../base/bytes.ts";
 import { LARGE_BYTES, type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import type { CommandWriter } from "../keyspace/effects.ts";
 
 const INITIAL_BYTES = 4096;
 const KEPT_BYTES = 1 << 17;
 /** A marker, a number and the end of its line. */
-const HEAD_BYTES = 16;
+export const HEAD_BYTES = 16;
 const PART_BYTES = 1 << 20;
+/** Up to this length, a loop is cheaper than two calls into Node. */
+const LOOP_CHARS_MAX = 32;
 const STAR = 42;
 const DOLLAR = 36;
 
@@ -85,11 +95,16 @@ export class RequestText implements CommandWriter {
   }
 
   private putAside(source: Uint8Array, start: number, end: number): void {
-    this.reserve(HEAD_BYTES);
-    this.number(DOLLAR, end - start);
     const pieces: Uint8Array[] = [];
     for (let at = start; at < end; at += PART_BYTES)
       pieces.push(new Uint8Array(source.subarray(at, Math.min(end, at + PART_BYTES))));
+    this.refer(pieces, end - start);
+  }
+
+  /** A word of `length` bytes that is not copied. The owner must read the text with `take`. */
+  refer(pieces: Uint8Array[], length: number): void {
+    this.reserve(HEAD_BYTES);
+    this.number(DOLLAR, length);
     this.longWords.push({ at: this.length, pieces });
     this.endWord(0);
   }
@@ -202,9 +217,26 @@ export class RequestText implements CommandWriter {
     const { length } = word;
     this.reserve(length + HEAD_BYTES);
     this.number(DOLLAR, length);
-    const { bytes } = this;
-    for (let i = 0; i < length; i++) bytes[this.length + i] = word.charCodeAt(i);
+    writeLatin1(this.bytes, this.length, word);
     this.endWord(length);
+  }
+
+  /** Like `text`, for any characters. */
+  utf8(word: string): void {
+    const start = this.length;
+    if (word.length <= LOOP_CHARS_MAX) {
+      this.reserve(word.length + HEAD_BYTES);
+      this.number(DOLLAR, word.length);
+      if (writeAscii(this.bytes, this.length, word)) {
+        this.endWord(word.length);
+        return;
+      }
+      this.length = start;
+    }
+    const length = Buffer.byteLength(word);
+    this.reserve(length + HEAD_BYTES);
+    this.number(DOLLAR, length);
+    this.endWord(writeUtf8(this.bytes, this.length, word));
   }
 
   integer(value: number): void {

@@ -1,17 +1,25 @@
-import { writeLatin1 } from "../base/bytes.ts";
+import { HEAD_BYTES, RequestText } from "./request-text.ts";
+
+type Words = readonly (Uint8Array | string)[];
+
+const text = new RequestText();
 
 /** A request as clients send it. Texts have one character per byte. */
-export function requestBytes(words: readonly (Uint8Array | string)[]): Uint8Array {
-  const heads = words.map((word) => `$${word.length}\r\n`);
-  let length = `*${words.length}\r\n`.length;
-  for (const [i, word] of words.entries()) length += heads[i]!.length + word.length + 2;
-  const bytes = new Uint8Array(length);
-  let at = writeLatin1(bytes, 0, `*${words.length}\r\n`);
-  for (const [i, word] of words.entries()) {
-    at = writeLatin1(bytes, at, heads[i]!);
-    if (typeof word === "string") writeLatin1(bytes, at, word);
-    else bytes.set(word, at);
-    at = writeLatin1(bytes, at + word.length, "\r\n");
+export function requestBytes(words: Words): Uint8Array {
+  return pipelineBytes([words]);
+}
+
+export function pipelineBytes(requests: readonly Words[]): Uint8Array {
+  let bytes = HEAD_BYTES * requests.length;
+  for (const words of requests) for (const word of words) bytes += word.length + HEAD_BYTES;
+  text.reserve(bytes);
+  for (const words of requests) {
+    text.begin(words.length);
+    for (const word of words) {
+      if (typeof word === "string") text.text(word);
+      else text.word(word, 0, word.length);
+    }
   }
-  return bytes;
+  const parts = text.take();
+  return parts.length === 1 ? parts[0]! : Buffer.concat(parts);
 }

@@ -3,6 +3,8 @@
  * and handles one request at a time.
  */
 import { latin1 } from "../base/bytes.ts";
+import { BULK, ElementReader, ERROR } from "../base/element-reader.ts";
+import { ReplySplitter } from "../base/reply-splitter.ts";
 import type { PeerAnswer, PeerRequest, PeersHost } from "../commands/core/hosts/generic.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
@@ -81,6 +83,19 @@ export class MigrateConnections implements PeersHost {
   }
 }
 
+/**
+ * The only bulk strings here are XADD's IDs. The only arrays come from EXEC, and an error among
+ * their elements stands for the whole reply.
+ */
+function lineOf(reply: Buffer): string {
+  const reader = new ElementReader().open(reply);
+  reader.read();
+  let line = latin1(reply, reader.mark === BULK && !reader.isNil ? reader.start : 0, reader.at - 2);
+  while (reader.read())
+    if (reader.mark === ERROR) line = latin1(reply, reader.start - 1, reader.end);
+  return line;
+}
+
 type ConnectionOwner = { isFree(): void; isGone(): void };
 
 class Connection implements LinkHandler {
@@ -88,13 +103,11 @@ class Connection implements LinkHandler {
   readonly #after: After;
   readonly #owner: ConnectionOwner;
   #database = NO_DATABASE;
-  #text = "";
+  readonly #replies = new ReplySplitter();
   #lines: string[] = [];
   /** The number of replies to AUTH and SELECT that precede the requested ones. */
   #before = 0;
   #wanted = 0;
-  /** Elements still to come in the current array. */
-  #elements = 0;
   #done: ((answer: PeerAnswer, hasEnded: boolean) => void) | null = null;
   #stopWaiting: () => void = () => {};
   #timeoutMs = 0;
@@ -134,14 +147,14 @@ class Connection implements LinkHandler {
   }
 
   onData(chunk: Uint8Array, length: number): void {
-    const lines = (this.#text + latin1(chunk, 0, length)).split("\r\n");
-    this.#text = lines.pop()!;
-    for (const line of lines) this.#take(line);
+    const replies = this.#replies.takeAll(chunk, length);
+    for (const reply of replies ?? []) this.#lines.push(lineOf(reply));
+    if (replies === null) this.#end(false);
     if (this.#done === null) {
       this.#link.destroy();
       return;
     }
-    if (this.#lines.length >= this.#wanted && this.#elements === 0) {
+    if (this.#lines.length >= this.#wanted) {
       const isRefused = this.#lines.some((line) => line.startsWith("-"));
       // A refused EXEC may have left the transaction open.
       if (isRefused && this.#lines.includes("+QUEUED")) {
@@ -154,21 +167,6 @@ class Connection implements LinkHandler {
       this.#owner.isFree();
     }
     this.#wait();
-  }
-
-  /**
-   * Keeps one line per reply. The only bulk strings here are XADD's IDs. The only arrays come from
-   * EXEC, and an error among their elements replaces the whole reply.
-   */
-  #take(line: string): void {
-    if (/^\$\d/.test(line)) return;
-    if (this.#elements === 0) {
-      this.#lines.push(line);
-      if (/^\*\d/.test(line)) this.#elements = Number(line.slice(1));
-      return;
-    }
-    this.#elements--;
-    if (line.startsWith("-")) this.#lines[this.#lines.length - 1] = line;
   }
 
   /** If AUTH or SELECT was refused, every command reports that error. */

@@ -8,7 +8,9 @@
  */
 
 import { latin1 } from "../base/bytes.ts";
+import { BULK, ElementReader, ERROR, STATUS } from "../base/element-reader.ts";
 import { LARGE_BYTES } from "../base/memory-budget.ts";
+import { ReplySplitter } from "../base/reply-splitter.ts";
 import { NODE_USER, type NodeAnswer, type NodesHost } from "../commands/core/hosts/cluster.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { Network } from "../env/network.ts";
@@ -77,9 +79,7 @@ class NodeLink implements LinkHandler {
   private readonly unsent: Uint8Array[] = [];
   /** Takes the next reply while the link logs in. */
   private step: Done | null = null;
-  private input = "";
-  /** The length that `input` needs before it can hold a reply. */
-  private wanted = 0;
+  private readonly replies: ReplySplitter = new ReplySplitter();
   private quietMs = 0;
   private stopWatching: () => void;
   private stopDialing: () => void = () => {};
@@ -187,40 +187,34 @@ class NodeLink implements LinkHandler {
     else this.stopWatching = this.host.after(WATCH_MS, () => this.watch());
   }
 
-  /** An internal command replies with a bulk string, a status or an error. */
   onData(chunk: Uint8Array, length: number): void {
+    const { replies } = this;
     this.quietMs = 0;
-    // Reserve room for the whole reply too, since its chunks are joined once it is complete.
+    // Reserve room for the whole reply too: its chunks are joined, and then turned into text.
     const { budget } = this.host.context.store;
-    if (this.wanted >= LARGE_BYTES && !budget.reserveBuffer(length, this.wanted)) {
+    if (replies.awaited >= LARGE_BYTES && !budget.reserveBuffer(length, 2 * replies.awaited)) {
       this.close("error", OOM);
       return;
     }
-    this.input += latin1(chunk, 0, length);
-    while (this.phase !== "closed" && this.input.length >= this.wanted) {
-      const { input } = this;
-      const lineEnd = input.indexOf("\r\n");
-      if (lineEnd < 0) return;
-      const line = input.slice(1, lineEnd);
-      const isBulk = input[0] === "$";
-      const end = isBulk ? lineEnd + 2 + Number(line) : lineEnd;
-      const done = this.step ?? this.waiting[0];
-      if (done === undefined || !"$+-".includes(input[0]!) || !(end >= lineEnd)) {
-        this.close("silent", "unexpected reply");
-        return;
-      }
-      this.wanted = end + 2;
-      if (input.length < this.wanted) return;
-      this.input = input.slice(this.wanted);
-      this.wanted = 0;
-      if (this.step === null) this.waiting.shift();
-      if (input[0] !== "-") done({ kind: "value", text: input.slice(lineEnd + 2, end) });
-      else
-        done({
-          kind: line.startsWith("ERR unknown command") ? "unsupported" : "error",
-          text: line,
-        });
+    const whole = replies.takeAll(chunk, length);
+    if (whole === null) this.close("silent", "unexpected reply");
+    for (const reply of whole ?? []) if (this.phase !== "closed") this.take(reply);
+  }
+
+  /** An internal command replies with a bulk string, a status or an error. */
+  private take(reply: Buffer): void {
+    const reader = new ElementReader().open(reply);
+    reader.read();
+    const { end, isNil, mark, start } = reader;
+    const done = this.step ?? this.waiting[0];
+    if (done === undefined || isNil || ![BULK, STATUS, ERROR].includes(mark)) {
+      this.close("silent", "unexpected reply");
+      return;
     }
+    if (this.step === null) this.waiting.shift();
+    const text = mark === STATUS ? "" : latin1(reply, start, end);
+    if (mark !== ERROR) done({ kind: "value", text });
+    else done({ kind: text.startsWith("ERR unknown command") ? "unsupported" : "error", text });
   }
 
   private close(kind: Exclude<NodeAnswer["kind"], "value">, text: string): void {

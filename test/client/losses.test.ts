@@ -372,6 +372,30 @@ test(
   },
 );
 
+test("close tells a write that has not left from one that may have run", LIMIT, async (t) => {
+  const server = await start(t);
+  const client = await connect(t, server);
+  await client.ping();
+  const sent = assert.rejects(client.incr("sent"), { code: "LOST" });
+  await null;
+  const unsent = assert.rejects(client.incr("unsent"), { code: "CLOSED" });
+  client.close();
+  await Promise.all([sent, unsent]);
+  await eventually(() => server.store!.get("sent") === "1");
+  assert.equal(server.store!.get("unsent"), null);
+});
+
+test("a short Buffer is sent as it was at the call, and long words in their place", async (t) => {
+  const client = await connect(t, await start(t));
+  await client.ping();
+  const bytes = Buffer.from("before");
+  const long = ["é".repeat(70_000), Buffer.alloc(2 << 20, "y")] as const;
+  const writes = [client.rpush("l", bytes, ...long, 7), client.rpush("l", "last")];
+  bytes.fill(0);
+  assert.deepEqual(await Promise.all(writes), [4, 5]);
+  assert.deepEqual(await client.lrange("l", 0, -1), ["before", ...long.map(String), "7", "last"]);
+});
+
 test("names, foreign options, a Set of arguments and a stream's callback", async (t) => {
   const { mock } = t.mock.method(process, "emitWarning", () => {});
   const { host, port, url } = await start(t);

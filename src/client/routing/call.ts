@@ -13,7 +13,7 @@ import {
   NO_REPLY,
 } from "../../base/element-reader.ts";
 import { nowMs } from "../../env/client-time.ts";
-import { ConnectionError, ReplyError, refusalIn } from "../client-errors.ts";
+import { ConnectionError, closedError, ReplyError, refusalIn } from "../client-errors.ts";
 import { lowerWord, provesWrite, type Timeout } from "../command-info.ts";
 import { type Connection, ownCopy, Waiting, type Word } from "../connection.ts";
 import type { Peers, Request } from "../peers.ts";
@@ -241,9 +241,10 @@ export class Call extends Waiting {
     this.witnesses = null;
   }
 
-  lose({ message }: Error): void {
+  lose({ message }: Error, isSent: boolean): void {
     this.endWrite(false);
-    this.failed(new ConnectionError("LOST", `${this.target.address}: ${message}`));
+    if (!isSent && this.router.peers.isClosed) this.failed(closedError());
+    else this.failed(new ConnectionError("LOST", `${this.target.address}: ${message}`));
   }
 
   protected succeed(value: unknown): void {

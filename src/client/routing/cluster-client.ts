@@ -14,7 +14,7 @@ import {
   withCursor,
 } from "../../api/methods.ts";
 import { AS_BUFFERS, AS_TEXT, type ReplyDecoder } from "../../api/reply-decoder.ts";
-import { checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
+import { arityOf, checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
 import { withText } from "../../api/text.ts";
 import type { Many, Text, Value, Word } from "../../api/words.ts";
 import { checkWord, isUint8Array, listOf, scriptWords } from "../../api/words.ts";
@@ -127,11 +127,11 @@ export class ClientSession {
   readonly #sender: Sender;
 
   static {
-    const sending = (name: MethodName) =>
+    const sending = (name: MethodName, arity = arityOf(name)) =>
       function (this: ClientSession, ...args: unknown[]) {
         return this.#start((sender) => {
           const call = prepare(name, args);
-          checkSurplus(name, args);
+          if (args.length > arity) checkSurplus(name, args);
           return sender.spread(call);
         });
       };

@@ -2,6 +2,7 @@
  * Who serves what, as far as the client knows: slots in a cluster, the primary and its replicas
  * without one, and the writers of scopes. Redirects patch it at once; a refresh reads it anew.
  */
+import { writeAscii } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { jittered, nowMs, sleep } from "../../env/client-time.ts";
 import { SLOTS } from "../../limits.ts";
@@ -33,11 +34,8 @@ export function bytesOfWord(word: Word): Uint8Array {
 const keyBytes = new Uint8Array(256);
 
 export function slotOf(key: Word): number {
-  if (typeof key === "string" && key.length <= keyBytes.length) {
-    let all = 0;
-    for (let i = 0; i < key.length; i++) all |= keyBytes[i] = key.charCodeAt(i);
-    if (all < 128) return keySlot(keyBytes, 0, key.length);
-  }
+  if (typeof key === "string" && key.length <= keyBytes.length && writeAscii(keyBytes, 0, key))
+    return keySlot(keyBytes, 0, key.length);
   const bytes = bytesOfWord(key);
   return keySlot(bytes, 0, bytes.length);
 }

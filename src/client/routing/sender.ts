@@ -2,6 +2,7 @@
 
 import type { PreparedCall } from "../../api/methods.ts";
 import { AS_BUFFERS, AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
+import { upperText } from "../../base/bytes.ts";
 import { ConnectionError, ReplyError } from "../client-errors.ts";
 import {
   blocks,
@@ -63,8 +64,8 @@ const EVERYWHERE = new Map<string, Merge>([
   ],
 ]);
 
-/** The commands that may go to several nodes. */
-const SPREAD = new Set([...SPLIT, ...EVERYWHERE.keys(), "scan"]);
+/** The commands that may go to several nodes, as typed methods spell them. */
+const SPREAD = new Set<Word>([...SPLIT, ...EVERYWHERE.keys(), "scan"].map(upperText));
 
 /** A message waits this long for its scope to get an owner. Then it goes as a plain command. */
 const OWNER_WAIT_MS = 1000;
@@ -156,8 +157,8 @@ export class Sender {
   /** Sends a typed method's command wherever it must go. */
   spread(call: PreparedCall): Promise<unknown> {
     const { words } = call;
+    if (!SPREAD.has(words[0]!)) return this.send([words], call.read);
     const { name } = this.#traits.commands.of(words);
-    if (!SPREAD.has(name)) return this.send([words], call.read);
     if (!SPLIT.has(name)) return this.#gather(call, () => this.#askAll(words, name));
     const byWriter = SPLIT_BY_WRITER.has(name) && this.router.directory.scopes.length > 0;
     const slot = slotOf(words[1] ?? "");

@@ -7,8 +7,8 @@ export type TlsOptions = ConnectionOptions;
 export type Endpoint = { readonly host: string; readonly port: number };
 
 export type ClientSocket = {
-  /** Writes made in one turn of the event loop are sent together. */
-  write(data: string | Uint8Array): void;
+  /** Sends the parts together. Their bytes must not change. */
+  write(parts: readonly Uint8Array[]): void;
   /** Resolves when there is room for more writes, or the connection has ended. */
   drained(): Promise<void>;
   /** The next read overwrites `chunk`. */
@@ -21,9 +21,7 @@ export type ClientSocket = {
 };
 
 const KEEP_ALIVE_MS = 15_000;
-const TEXT_LENGTH_MAX: number = 1 << 20;
 const INPUT_BYTES: number = 1 << 20;
-const SETTLED = Promise.resolve();
 
 /** All sockets of a thread read into this, so that a read allocates no buffer. */
 let input: Buffer | undefined;
@@ -48,28 +46,11 @@ function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
 }
 
 function wrap(socket: Socket): ClientSocket {
-  /** Text that follows all that the socket has got. One long write costs less than many. */
-  let text = "";
-  let isDue = false;
-  const passText = (): void => {
-    if (text !== "") socket.write(text);
-    text = "";
-  };
-  const flush = (): void => {
-    isDue = false;
-    passText();
-    if (socket.writableCorked > 0) socket.uncork();
-  };
   return {
-    write(data) {
-      if (!isDue) void SETTLED.then(flush);
-      isDue = true;
-      if (typeof data === "string" && text.length + data.length <= TEXT_LENGTH_MAX) text += data;
-      else {
-        if (socket.writableCorked === 0) socket.cork();
-        passText();
-        socket.write(data);
-      }
+    write(parts) {
+      socket.cork();
+      for (const part of parts) socket.write(part);
+      socket.uncork();
     },
     drained: () =>
       new Promise((resolve) => {
@@ -81,10 +62,7 @@ function wrap(socket: Socket): ClientSocket {
         else resolve();
       }),
     listen: (onData, onClose) => void socket.on("data", onData).on("close", onClose),
-    end() {
-      passText();
-      socket.end();
-    },
+    end: () => void socket.end(),
     destroy: () => void socket.destroy(),
     unref: () => void socket.unref(),
   };
