@@ -1,5 +1,6 @@
 /** A connection to a server: requests are pipelined, and replies come back in their order. */
 
+import { latin1 } from "../base/bytes.ts";
 import { PUSH } from "../base/element-reader.ts";
 import { ReplySplitter } from "../base/reply-splitter.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
@@ -77,8 +78,8 @@ class Promised<Result> extends Waiting {
   }
 }
 
-/** A longer word is sent from where it is. */
-const COPIED_LENGTH_MAX: number = 1 << 16;
+/** More leaves at once, and a longer word is sent from where it is. */
+const OUTPUT_BYTES: number = 1 << 16;
 const CONNECT_MS = 10_000;
 const TICK_MS = 100;
 const SPARE_OUTPUTS_MAX = 8;
@@ -211,29 +212,40 @@ export class Connection {
     output.begin(words.length);
     for (let i = 0; i < words.length; i++) {
       const word = words[i]!;
-      if (typeof word === "string") {
-        if (word.length <= COPIED_LENGTH_MAX) output.utf8(word);
-        else output.refer([Buffer.from(word)], Buffer.byteLength(word));
-      } else if (typeof word !== "object") output.text(`${word}`);
-      else if (word.length <= COPIED_LENGTH_MAX) output.word(word, 0, word.length);
-      else output.refer([word], word.length);
+      if (typeof word === "number" || typeof word === "bigint") output.text(`${word}`);
+      else if (word.length > OUTPUT_BYTES) this.sendLong(output, word);
+      else if (typeof word === "string") output.utf8(word);
+      else output.word(word, 0, word.length);
+      if (output.length > OUTPUT_BYTES) this.pass(output);
     }
-    if (output.isLong) this.flush();
+  }
+
+  private sendLong(output: RequestText, word: string | Uint8Array): void {
+    output.head(Buffer.byteLength(word));
+    this.pass(output);
+    this.socket.write(word);
+    output.endWord(0);
+  }
+
+  /** As text, since Node frees its copy of that at once, and a Buffer waits for the collector. */
+  private pass(output: RequestText): void {
+    this.unsent = null;
+    this.socket.write(latin1(output.bytes, 0, output.length), "latin1");
+    output.clear();
   }
 
   private readonly flush = (): void => {
     const { output } = this;
     if (output === null) return;
     this.output = null;
-    this.unsent = null;
-    this.socket.write(output.take());
+    this.pass(output);
     if (spareOutputs.length < SPARE_OUTPUTS_MAX) spareOutputs.push(output);
   };
 
   /** Like `send`, for requests that are encoded already. Resolves when there is room for more. */
   sendBytes(bytes: Uint8Array): Promise<void> {
     this.flush();
-    this.socket.write([bytes]);
+    this.socket.write(bytes);
     return this.socket.drained();
   }
 

@@ -59,7 +59,7 @@ export class ServerCommands {
    * connection closes.
    */
   async call(...words: string[]): Promise<string> {
-    this.socket.write([requestBytes(words)]);
+    this.socket.write(requestBytes(words));
     let reply = this.replies.take();
     for (; reply === null; reply = this.replies.take()) {
       if (this.isClosed) throw new Error("the server has closed the connection");

@@ -95,18 +95,18 @@ export class RequestText implements CommandWriter {
   }
 
   private putAside(source: Uint8Array, start: number, end: number): void {
+    this.head(end - start);
     const pieces: Uint8Array[] = [];
     for (let at = start; at < end; at += PART_BYTES)
       pieces.push(new Uint8Array(source.subarray(at, Math.min(end, at + PART_BYTES))));
-    this.refer(pieces, end - start);
-  }
-
-  /** A word of `length` bytes that is not copied. The owner must read the text with `take`. */
-  refer(pieces: Uint8Array[], length: number): void {
-    this.reserve(HEAD_BYTES);
-    this.number(DOLLAR, length);
     this.longWords.push({ at: this.length, pieces });
     this.endWord(0);
+  }
+
+  /** Begins a word whose bytes are elsewhere. `endWord(0)` follows them. */
+  head(length: number): void {
+    this.reserve(HEAD_BYTES);
+    this.number(DOLLAR, length);
   }
 
   private setBuffer(bytes: Uint8Array): void {
@@ -190,7 +190,7 @@ export class RequestText implements CommandWriter {
     this.ended();
   }
 
-  private endWord(length: number): void {
+  endWord(length: number): void {
     const at = this.length + length;
     this.bytes[at] = 13;
     this.bytes[at + 1] = 10;

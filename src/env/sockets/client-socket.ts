@@ -7,8 +7,7 @@ export type TlsOptions = ConnectionOptions;
 export type Endpoint = { readonly host: string; readonly port: number };
 
 export type ClientSocket = {
-  /** Sends the parts together. Their bytes must not change. */
-  write(parts: readonly Uint8Array[]): void;
+  write(data: string | Uint8Array, encoding?: "latin1"): void;
   /** Resolves when there is room for more writes, or the connection has ended. */
   drained(): Promise<void>;
   /** The next read overwrites `chunk`. */
@@ -47,11 +46,7 @@ function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
 
 function wrap(socket: Socket): ClientSocket {
   return {
-    write(parts) {
-      socket.cork();
-      for (const part of parts) socket.write(part);
-      socket.uncork();
-    },
+    write: (data, encoding) => void socket.write(data, encoding),
     drained: () =>
       new Promise((resolve) => {
         const done = (): void => {

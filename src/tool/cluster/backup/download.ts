@@ -82,7 +82,7 @@ export async function download(
         else if (silentMs > ORDER_PATIENCE_MS) reject(new Error("it has stopped sending"));
       });
       // Redis refuses SYNC while it owes a reply, so the requests go one at a time.
-      const sendNext = (): void => socket.write([encode(requests.shift()!)]);
+      const sendNext = (): void => socket.write(encode(requests.shift()!));
       const received = (chunk: Buffer): void => {
         silentMs = 0;
         try {
