@@ -5,6 +5,7 @@
 
 import type { ByteRange } from "../../base/byte-range.ts";
 import { copyLong } from "../../base/bytes.ts";
+import { REGISTERS } from "./hash.ts";
 import { HEADER_BYTES, runsOf, SPARSE_VALUE_MAX } from "./sketch.ts";
 
 export const UNCHANGED = 0;
@@ -16,6 +17,9 @@ export const DAMAGED = 3;
 /** Runs checked for merging after a change, starting with the preceding run. */
 const MERGED_RUNS = 5;
 const VALUES_MAX = 4;
+/** A search begins near its register: at the bookmark of its group of 2^8. */
+const GROUP_BITS = 8;
+const GROUPS: number = REGISTERS >> GROUP_BITS;
 
 function isValue(byte: number): boolean {
   return (byte & 0x80) !== 0;
@@ -28,8 +32,13 @@ function isLongZeros(byte: number): boolean {
 export class Runs {
   bytes: Uint8Array = new Uint8Array(4096);
   length = 0;
+  /** For the first `bookmarks` groups: the run before the group, and that run's first register. */
+  private readonly bookmarkAt: Int32Array = new Int32Array(GROUPS);
+  private readonly bookmarkFirst: Int32Array = new Int32Array(GROUPS);
+  private bookmarks = 0;
 
   load({ end, source, start }: ByteRange): void {
+    this.bookmarks = 0;
     this.length = end - start;
     // Room for what one change adds.
     if (this.bytes.length < this.length + 8) this.bytes = new Uint8Array(2 * this.length + 8);
@@ -39,17 +48,25 @@ export class Runs {
   /** Raises a register to `value`. `limit` is the sketch's size limit. */
   raise(register: number, value: number, limit: number): number {
     if (value > SPARSE_VALUE_MAX) return TOO_LARGE;
-    const { bytes, length } = this;
-    let first = 0;
+    const { bookmarkAt, bookmarkFirst, bytes, length } = this;
+    let { bookmarks } = this;
+    const group = Math.min(register >> GROUP_BITS, bookmarks - 1);
+    let first = group < 0 ? 0 : bookmarkFirst[group]!;
+    let at = group < 0 ? HEADER_BYTES : bookmarkAt[group]!;
     let count = 0;
-    let before = HEADER_BYTES;
-    let at = HEADER_BYTES;
-    for (; at < length; at += isLongZeros(bytes[at]!) ? 2 : 1) {
+    let before = at;
+    for (let beforeFirst = first; at < length; at += isLongZeros(bytes[at]!) ? 2 : 1) {
       count = this.countAt(at);
+      for (; bookmarks << GROUP_BITS < first + count && bookmarks < GROUPS; bookmarks++) {
+        bookmarkAt[bookmarks] = before;
+        bookmarkFirst[bookmarks] = beforeFirst;
+      }
       if (register < first + count) break;
       before = at;
+      beforeFirst = first;
       first += count;
     }
+    this.bookmarks = bookmarks;
     if (at >= this.length) return DAMAGED;
     const old = isValue(bytes[at]!) ? ((bytes[at]! >> 2) & 31) + 1 : 0;
     if (old >= value) return UNCHANGED;
@@ -60,6 +77,7 @@ export class Runs {
     ];
     if (!this.replace(at, isLongZeros(bytes[at]!) ? 2 : 1, more, limit)) return TOO_LARGE;
     this.merge(before);
+    while (this.bookmarks > 0 && bookmarkAt[this.bookmarks - 1]! >= before) this.bookmarks--;
     return CHANGED;
   }
 
