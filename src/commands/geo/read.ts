@@ -1,6 +1,7 @@
 /** Commands that say where members are. */
 
 import type { Args } from "../../base/args.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import { distance } from "../../base/haversine.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { SYNTAX_ERROR } from "../../protocol/errors.ts";
@@ -14,11 +15,13 @@ import { replyDistance, unitOrReply } from "./distance.ts";
 import { UPPER_CASE_UNIT } from "./forms.ts";
 import { replyPlace } from "./matches.ts";
 
-const ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
+const ALPHABET = latin1Bytes("0123456789bcdefghjkmnpqrstuvwxyz");
 /** The latitude limit of standard geohashes. */
 const POLE = 90;
 
 const member = new Member();
+/** Ten characters of five bits each, plus a final "0" as padding. */
+const geohash = latin1Bytes("0".repeat(11));
 
 /** Loads the coordinates of the member in argument `i` into `place`; false if it is absent. */
 function findPlace(db: Database, args: Args, p: number, i: number): boolean {
@@ -37,14 +40,16 @@ function replyEach(db: Database, args: Args, reply: Reply, each: (isThere: boole
   for (let i = 2; i < args.count; i++) each(findPlace(db, args, p, i));
 }
 
-/** Ten characters of five bits each, plus a final "0" as padding. */
-function geohashText(): string {
-  let bits = geohashOf(cellOf(place.longitude, place.latitude, STEP_MAX, POLE));
-  let text = "0";
-  // Drop the lowest two bits, which would belong to the eleventh character.
-  bits = Math.floor(bits / 4);
-  for (let i = 0; i < 10; i++, bits = Math.floor(bits / 32)) text = ALPHABET[bits % 32] + text;
-  return text;
+function replyGeohash(reply: Reply): void {
+  const bits = geohashOf(cellOf(place.longitude, place.latitude, STEP_MAX, POLE));
+  // Five characters each. The lowest two bits would belong to the eleventh.
+  const high = (bits / 2 ** 27) | 0;
+  const low = (bits - high * 2 ** 27) >>> 2;
+  for (let i = 0; i < 5; i++) {
+    geohash[4 - i] = ALPHABET[(high >>> (5 * i)) & 31]!;
+    geohash[9 - i] = ALPHABET[(low >>> (5 * i)) & 31]!;
+  }
+  reply.bulk(geohash, 0, geohash.length);
 }
 
 export const GEODIST: CommandSpec = {
@@ -90,7 +95,7 @@ export const GEOHASH: CommandSpec = {
   locks: "keys",
   run(db, args, reply) {
     replyEach(db, args, reply, (isThere) => {
-      if (isThere) reply.text(geohashText());
+      if (isThere) replyGeohash(reply);
       else reply.nil();
     });
   },
