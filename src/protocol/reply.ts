@@ -120,24 +120,55 @@ export class Reply {
 
   /** Exchanges everything with another reply. Each logged call of a store does this twice. */
   swap(other: Reply): void {
-    [this.proto, other.proto] = [other.proto, this.proto];
-    [this.length, other.length] = [other.length, this.length];
-    [this.buffer, other.buffer] = [other.buffer, this.buffer];
-    [this.sharedBytes, other.sharedBytes] = [other.sharedBytes, this.sharedBytes];
-    [this.shared, other.shared] = [other.shared, this.shared];
-    [this.limit, other.limit] = [other.limit, this.limit];
-    [this.isOverflown, other.isOverflown] = [other.isOverflown, this.isOverflown];
-    [this.errors, other.errors] = [other.errors, this.errors];
-    [this.errorLog, other.errorLog] = [other.errorLog, this.errorLog];
-    [this.lastErrorCode, other.lastErrorCode] = [other.lastErrorCode, this.lastErrorCode];
-    [this.onLong, other.onLong] = [other.onLong, this.onLong];
-    [this.draftBytesMax, other.draftBytesMax] = [other.draftBytesMax, this.draftBytesMax];
-    [this.missedBytes, other.missedBytes] = [other.missedBytes, this.missedBytes];
-    [this.isBinding, other.isBinding] = [other.isBinding, this.isBinding];
-    [this.draftAt, other.draftAt] = [other.draftAt, this.draftAt];
-    [this.draftShared, other.draftShared] = [other.draftShared, this.draftShared];
-    [this.view, other.view] = [other.view, this.view];
-    [this.budget, other.budget] = [other.budget, this.budget];
+    const { buffer, errorLog, errors, isOverflown, length, limit, proto, shared, sharedBytes } =
+      this;
+    const {
+      budget,
+      draftAt,
+      draftBytesMax,
+      draftShared,
+      isBinding,
+      lastErrorCode,
+      missedBytes,
+      onLong,
+      view,
+    } = this;
+    this.proto = other.proto;
+    other.proto = proto;
+    this.length = other.length;
+    other.length = length;
+    this.buffer = other.buffer;
+    other.buffer = buffer;
+    this.sharedBytes = other.sharedBytes;
+    other.sharedBytes = sharedBytes;
+    this.shared = other.shared;
+    other.shared = shared;
+    this.limit = other.limit;
+    other.limit = limit;
+    this.isOverflown = other.isOverflown;
+    other.isOverflown = isOverflown;
+    this.errors = other.errors;
+    other.errors = errors;
+    this.errorLog = other.errorLog;
+    other.errorLog = errorLog;
+    this.lastErrorCode = other.lastErrorCode;
+    other.lastErrorCode = lastErrorCode;
+    this.onLong = other.onLong;
+    other.onLong = onLong;
+    this.draftBytesMax = other.draftBytesMax;
+    other.draftBytesMax = draftBytesMax;
+    this.missedBytes = other.missedBytes;
+    other.missedBytes = missedBytes;
+    this.isBinding = other.isBinding;
+    other.isBinding = isBinding;
+    this.draftAt = other.draftAt;
+    other.draftAt = draftAt;
+    this.draftShared = other.draftShared;
+    other.draftShared = draftShared;
+    this.view = other.view;
+    other.view = view;
+    this.budget = other.budget;
+    other.budget = budget;
   }
 
   /** Takes a fresh buffer: the old one belongs to a link now. */
