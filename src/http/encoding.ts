@@ -1,5 +1,6 @@
 /** Replies of RESP2 as the body of a response: JSON, or events. */
 import { ARRAY, BULK, ElementReader, ERROR, INTEGER } from "../base/element-reader.ts";
+import { JsonPiece } from "./json-piece.ts";
 import { itemsOf, textOf } from "./replies.ts";
 
 const OK: Buffer = Buffer.from("+OK\r\n");
@@ -37,30 +38,29 @@ function* valueJson(reply: Buffer, isBase64: boolean): Generator<string> {
   const reader = new ElementReader().open(reply);
   /** For each array that is open, the elements that it lacks. */
   const open: number[] = [];
-  let json = '{"result":';
+  const json = new JsonPiece();
+  json.mark('{"result":');
   while (reader.read()) {
     if (reader.mark === ARRAY && reader.count > 0) {
       open.push(reader.count);
-      json += "[";
+      json.mark("[");
       continue;
     }
     if (reader.mark === BULK && reader.count > PIECE_BYTES) {
-      yield `${json}"`;
+      yield `${json.take()}"`;
       yield* stringJson(reply.subarray(reader.start, reader.end), isBase64);
-      json = '"';
+      json.mark('"');
     } else {
-      json += elementJson(reply, reader, isBase64);
+      addElement(json, reply, reader, isBase64);
     }
     while (open.length > 0 && --open[open.length - 1]! === 0) {
       open.pop();
-      json += "]";
+      json.mark("]");
     }
-    if (open.length > 0) json += ",";
-    if (json.length < PIECE_BYTES) continue;
-    yield json;
-    json = "";
+    if (open.length > 0) json.mark(",");
+    if (json.length >= PIECE_BYTES) yield json.take();
   }
-  yield `${json}}`;
+  yield `${json.take()}}`;
 }
 
 /** What stands between the quotes of a long string. */
@@ -79,14 +79,18 @@ function characterStart(bytes: Buffer, at: number): number {
   return at;
 }
 
-function elementJson(reply: Buffer, element: ElementReader, isBase64: boolean): string {
+function addElement(
+  json: JsonPiece,
+  reply: Buffer,
+  element: ElementReader,
+  isBase64: boolean,
+): void {
   const { count, end, mark, start } = element;
-  if (count < 0) return "null";
-  if (mark === ARRAY) return "[]";
-  if (mark === INTEGER) return reply.toString("latin1", start, end);
-  if (mark === ERROR) return errorJson(reply.toString("utf8", start, end));
-  if (isBase64) return `"${reply.toString("base64", start, end)}"`;
-  return JSON.stringify(reply.toString("utf8", start, end));
+  if (count < 0) json.mark("null");
+  else if (mark === ARRAY) json.mark("[]");
+  else if (mark === INTEGER) json.integer(reply, start, end);
+  else if (mark === ERROR) json.add(errorJson(reply.toString("utf8", start, end)));
+  else json.string(reply, start, end, isBase64);
 }
 
 /**

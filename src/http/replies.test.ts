@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { seeded } from "../../test/support/random.ts";
 import { ReplySplitter } from "../base/reply-splitter.ts";
+import { requestBytes } from "../protocol/request.ts";
 import { PIECE_BYTES, resultJson, resultsJson } from "./encoding.ts";
 
 const REPLIES = new Map([
@@ -56,4 +58,22 @@ test("a long string is cut between characters, wherever the piece ends", () => {
       assert.ok(pieces.join("") === JSON.stringify([{ result }, { result }]), `after ${before}`);
     }
   }
+});
+
+test("strings of any bytes give what Node's own conversions give", () => {
+  const odd = [0, 10, 31, 34, 92, 127, 0x80, 0xc3, 0xa9, 0xe2, 0x82, 0xac, 0xf0, 0x9f, 0xff];
+  seeded(3, (random) => {
+    const values = Array.from({ length: 2000 }, () => {
+      const bytes = Buffer.from(random.bytes(random.below(random.pick([5, 140]))));
+      return random.chance(0.1) ? bytes.fill(0) : bytes.map((byte) => odd[byte % 32] ?? byte);
+    }) as Buffer[];
+    const reply = Buffer.from(requestBytes(values));
+    for (const isBase64 of [false, true]) {
+      const result = values.map((bytes) => bytes.toString(isBase64 ? "base64" : "utf8"));
+      // Two responses are written in turns.
+      const other = resultJson(reply, !isBase64)[Symbol.iterator]();
+      const pieces = Array.from(resultJson(reply, isBase64), (piece) => other.next() && piece);
+      assert.ok(pieces.join("") === JSON.stringify({ result }));
+    }
+  });
 });

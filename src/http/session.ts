@@ -6,10 +6,9 @@
 import { latin1Bytes, lowerText } from "../base/bytes.ts";
 import { ReplySplitter } from "../base/reply-splitter.ts";
 import type { Link } from "../env/env.ts";
-import { feedInput } from "../env/sockets/buffers/feed-input.ts";
 import { soon } from "../env/system.ts";
 import { REST_REPLY_BYTES_MAX } from "../limits.ts";
-import { pipelineBytes } from "../protocol/request.ts";
+import { RequestText } from "../protocol/request-text.ts";
 import type { ClientSession } from "../server/session/client-session.ts";
 import { LIMITS, SMALL_BYTES } from "../server/session/memory-pressure.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
@@ -41,6 +40,9 @@ const due: RestSession[] = [];
 function deliverDue(): void {
   for (const session of due.splice(0)) session.deliver();
 }
+
+/** The buffer for requests; null while a session reads it. */
+let spare: RequestText | null = null;
 
 export class RestSession implements Link {
   readonly remote: string;
@@ -94,7 +96,13 @@ export class RestSession implements Link {
   send(commands: readonly Words[], isStreaming = false): void {
     this.room = REST_REPLY_BYTES_MAX;
     this.isStreaming = isStreaming;
-    if (this.ending === null) feedInput(this.client!, pipelineBytes(commands));
+    if (this.ending !== null) return;
+    const text = spare ?? new RequestText();
+    spare = null;
+    for (const words of commands) text.request(words);
+    this.client!.onData(text.bytes, text.length);
+    text.clear();
+    spare = text;
   }
 
   get isShortOfMemory(): boolean {

@@ -15,7 +15,7 @@ import type { CommandWriter } from "../keyspace/effects.ts";
 const INITIAL_BYTES = 4096;
 const KEPT_BYTES = 1 << 17;
 /** A marker, a number and the end of its line. */
-export const HEAD_BYTES = 16;
+const HEAD_BYTES = 16;
 const PART_BYTES = 1 << 20;
 /** Up to this length, a loop is cheaper than two calls into Node. */
 const LOOP_CHARS_MAX = 32;
@@ -130,6 +130,16 @@ export class RequestText implements CommandWriter {
     this.reserve(HEAD_BYTES);
     this.number(STAR, words);
     this.missing = words;
+  }
+
+  /** A whole command. Texts have one character per byte. */
+  request(words: readonly (Uint8Array | string)[]): void {
+    this.reserve(words.reduce((bytes, word) => bytes + word.length + HEAD_BYTES, HEAD_BYTES));
+    this.begin(words.length);
+    for (const word of words) {
+      if (typeof word === "string") this.text(word);
+      else this.word(word, 0, word.length);
+    }
   }
 
   private number(marker: number, value: number): void {
