@@ -3,27 +3,25 @@
  * Lua has not: those become tables with one field, which `answer.ts` turns back.
  */
 
+import { integerOf } from "../api/reply-decoder.ts";
 import { latin1 } from "../base/bytes.ts";
+import { ARRAY, BULK, ElementReader, INTEGER, NO_REPLY, STATUS } from "../base/element-reader.ts";
 import { claim } from "../lua/memory.ts";
 import { parseNumber } from "../lua/number-text.ts";
 import { LuaTable, type LuaValue } from "../lua/table.ts";
 import type { Reply } from "../protocol/reply.ts";
 
-const CR = 13;
-const DOLLAR = 36;
-const STAR = 42;
-const PLUS = 43;
-const MINUS = 45;
-const ZERO = 48;
-const COLON = 58;
-const EXACT_DIGITS_MAX = 15;
+/** Shared by all calls, since reading never yields. */
+const reader = new ElementReader();
 
 /** Reads the one reply that was written, and forgets it. */
 export function takeValue(reply: Reply): LuaValue {
   try {
     claim(reply.length + reply.sharedBytes);
+    reader.open(reply.buffer);
     return new LuaReplyReader(reply).value();
   } finally {
+    reader.open(NO_REPLY);
     reply.discard();
   }
 }
@@ -38,7 +36,6 @@ export function errorTable(text: string): LuaTable {
 
 class LuaReplyReader {
   readonly #reply: Reply;
-  #at = 0;
   /** Pieces beside the buffer that have been read. */
   #pieces = 0;
 
@@ -47,17 +44,18 @@ class LuaReplyReader {
   }
 
   value(): LuaValue {
-    const mark = this.#reply.buffer[this.#at++]!;
-    if (mark === COLON) return this.#integer();
-    if (mark === PLUS) return LuaTable.record(["ok", this.#line()]);
-    if (mark !== DOLLAR && mark !== STAR) return this.#other(String.fromCharCode(mark));
-    const count = this.#integer();
+    reader.readLine();
+    const { bytes, count, end, mark, start } = reader;
     if (count < 0) return false;
-    return mark === DOLLAR ? this.#bytes(count) : LuaTable.of(this.#list(count));
+    if (mark === BULK) return this.#bytes(count);
+    if (mark === INTEGER) return Number(integerOf(bytes, start, end));
+    if (mark === ARRAY) return LuaTable.of(this.#list(count));
+    const line = latin1(bytes, start, end);
+    if (mark === STATUS) return LuaTable.record(["ok", line]);
+    return this.#other(String.fromCharCode(mark), line);
   }
 
-  #other(mark: string): LuaValue {
-    const line = this.#line();
+  #other(mark: string, line: string): LuaValue {
     switch (mark) {
       case "-":
         return errorTable(line);
@@ -84,50 +82,28 @@ class LuaReplyReader {
     }
   }
 
-  /** The rest of a line as an integer, rounded beyond 2^53. */
-  #integer(): number {
-    const { buffer } = this.#reply;
-    const isNegative = buffer[this.#at] === MINUS;
-    const start = isNegative ? this.#at + 1 : this.#at;
-    let value = 0;
-    let at = start;
-    for (; buffer[at] !== CR; at++) value = value * 10 + (buffer[at]! - ZERO);
-    if (at - start > EXACT_DIGITS_MAX) return Number(this.#line());
-    this.#at = at + 2;
-    return isNegative ? -value : value;
-  }
-
-  #line(): string {
-    const { buffer } = this.#reply;
-    const start = this.#at;
-    let end = start;
-    while (buffer[end] !== CR) end++;
-    this.#at = end + 2;
-    return latin1(buffer, start, end);
-  }
-
   /** A string and its line end. What lies beside the buffer has its place between both. */
   #bytes(count: number): string {
     const { buffer, shared } = this.#reply;
     if (shared.length === 0) {
-      const start = this.#at;
-      this.#at += count + 2;
+      const start = reader.at;
+      reader.at += count + 2;
       return latin1(buffer, start, start + count);
     }
     let text = "";
     while (text.length < count) {
       const piece = shared[this.#pieces];
-      if (piece !== undefined && piece.before === this.#at) {
+      if (piece !== undefined && piece.before === reader.at) {
         text += latin1(piece.source, piece.start, piece.end);
         this.#pieces++;
         continue;
       }
-      const rest = this.#at + count - text.length;
+      const rest = reader.at + count - text.length;
       const end = piece === undefined ? rest : Math.min(rest, piece.before);
-      text += latin1(buffer, this.#at, end);
-      this.#at = end;
+      text += latin1(buffer, reader.at, end);
+      reader.at = end;
     }
-    this.#at += 2;
+    reader.at += 2;
     return text;
   }
 
