@@ -7,9 +7,10 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { startServer } from "../../src/entries/testing.ts";
 import { copyPackage, executable } from "../support/build.ts";
+import { makeCertificate } from "../support/certificate.ts";
 import { isLong, repositoryRoot } from "../support/environment.ts";
-import { removeFolder, temporaryFolder } from "../support/ports.ts";
-import { runProgram } from "../support/servers.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { runProgram, startZeroHop } from "../support/servers.ts";
 
 const PROGRAM = `
   const [dist, dir] = process.argv.slice(2);
@@ -42,6 +43,20 @@ const PROGRAM = `
     await server.stop();
   }
   main();`;
+
+const TLS_PROGRAM = `
+  const [dist, port, ca] = process.argv.slice(2);
+  const { ClusterClient } = require(dist + "/client.cjs");
+  const tls = { ca: require("node:fs").readFileSync(ca) };
+  ClusterClient.connect("localhost", Number(port), { tls }).then(async (client) => {
+    await Promise.all([
+      client.set("long", "x".repeat(1e6)),
+      client.set("k", "é"),
+      client.append("k", Buffer.from([0, 128, 255])),
+    ]);
+    console.log((await client.callBuffer("k", "GET", "k")).toString("hex"));
+    client.close();
+  });`;
 
 const BUN_FILE = `import { redis } from "bun";
   import { expect, test } from "bun:test";
@@ -151,5 +166,22 @@ for (const [runtime, ...words] of [["bun"], ["deno", "run", "-A"]] as const) {
     ]);
     assert.equal(code, 0, stderr);
     assert.equal(stdout, "store\nkit\nOK\n5000005\n1\n5000005\n");
+  });
+
+  test(`the client sends any bytes over TLS on ${runtime}`, needsRuntime(runtime), async (t) => {
+    const dir = temporaryFolder();
+    t.after(() => removeFolder(dir));
+    const [certificate, port] = [makeCertificate(dir, "DNS:localhost"), await freePort()];
+    const server = await startZeroHop({
+      ...certificate,
+      "tls-port": port,
+      "tls-auth-clients": "no",
+    });
+    t.after(() => server.stop());
+    const program = join(dir, "program.cjs");
+    writeFileSync(program, TLS_PROGRAM);
+    const given = [dirname(await executable()), String(port), certificate["tls-ca-cert-file"]];
+    const { stderr, stdout } = await runProgram(runtime, [...words, program, ...given]);
+    assert.equal(stdout, "c3a90080ff\n", stderr);
   });
 }

@@ -1,6 +1,7 @@
 /** The client's side of a connection. It uses only Node's public modules, unlike the server's. */
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
+import { isNode } from "../runtime.ts";
 
 export type TlsOptions = ConnectionOptions;
 /** A host that contains "/" is the path of a unix socket. */
@@ -45,8 +46,13 @@ function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
 }
 
 function wrap(socket: Socket): ClientSocket {
+  // Deno's TLS sockets ignore the encoding of a text that waits behind another write.
+  const needsBytes = !isNode && "encrypted" in socket;
   return {
-    write: (data, encoding) => void socket.write(data, encoding),
+    write(data, encoding) {
+      if (needsBytes && typeof data === "string") socket.write(Buffer.from(data, encoding));
+      else socket.write(data, encoding);
+    },
     drained: () =>
       new Promise((resolve) => {
         const done = (): void => {
