@@ -165,6 +165,19 @@ describe("open({ dir })", () => {
     }
   });
 
+  test("opens after a snapshot that it saved while its log was off", async (t) => {
+    const dir = folder(t);
+    await run(`const store = open(${JSON.stringify({ dir })});
+      store.incr("runs");
+      store.call("CONFIG", "SET", "appendonly", "no");
+      store.call("SAVE");
+      store.call("CONFIG", "SET", "appendonly", "yes");
+      while (!/aof_rewrites:[1-9][^]*aof_base_size/.test(store.call("INFO")))
+        await new Promise((resume) => setTimeout(resume, 5));
+      store.incr("runs");`);
+    assert.equal(visit({ dir }), 3);
+  });
+
   test("counts consumer groups, a stream's last ID and indexes as data", async (t) => {
     const writes = [
       "XGROUP CREATE s other 0",

@@ -100,3 +100,22 @@ for (const peer of ["redis-server", "redis-8", "valkey-9"] as Tool[]) {
     });
   });
 }
+
+test("starts after a backup was saved under another dbfilename", needsOurs(), async (t) => {
+  const options = {
+    ...{ dir: folder(t), appendonly: "yes", save: "", ...DEBUG },
+    ...{ "refuse-conflicting-files": "yes", "enable-protected-configs": "yes" },
+  };
+  const server = await startZeroHop(options);
+  const client = await server.connect();
+  for (const name of ["dump.rdb", "backup.rdb"]) {
+    assert.match(await say(client, "CONFIG", "SET", "dbfilename", name), /OK/);
+    await say(client, "SAVE");
+    await say(client, "INCR", "runs");
+  }
+  const wanted = await digest(client);
+  await server.stop();
+  const next = await startZeroHop(options);
+  assert.equal(await digest(await next.connect()), wanted);
+  await next.stop();
+});
