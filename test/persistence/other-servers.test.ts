@@ -1,16 +1,25 @@
 /** Folders and files that other servers have written too. */
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import path from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { writeFileEnd, writeKey, writeSelect } from "../../src/rdb/file.ts";
 import { writeModuleFields, writeModuleId } from "../../src/rdb/module-value.ts";
 import { RdbWriter } from "../../src/rdb/writer.ts";
-import { needs, needsOurs } from "../support/environment.ts";
+import { STORE_URL } from "../support/bundled-store.ts";
+import { needs, needsOurs, needsPosix } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import {
   commandLine,
   type Options,
+  runProgram,
   runZeroHop,
   type Server,
   startReference,
@@ -134,8 +143,7 @@ describe("a snapshot with keys of other types", needsOurs(), () => {
     assert.deepEqual(readFileSync(path.join(dir, "discarded", kept!)), file);
   });
 
-  test("is kept before a save replaces it, if only a module's own data is skipped", async (t) => {
-    const dir = folder(t);
+  function writeModuleData(dir: string): Buffer {
     const to = new RdbWriter();
     to.raw(Buffer.from("REDIS0012"), 0, 9);
     to.byte(MODULE_RECORD);
@@ -144,6 +152,26 @@ describe("a snapshot with keys of other types", needsOurs(), () => {
     writeFileEnd(to);
     const file = Buffer.from(to.bytes.subarray(0, to.length));
     writeFileSync(path.join(dir, "dump.rdb"), file);
+    return file;
+  }
+
+  test("opens in a store that may only read its folder", needsPosix("users"), async (t) => {
+    const dir = folder(t);
+    writeModuleData(dir);
+    chmodSync(dir, 0o555);
+    const source = `import { open } from ${JSON.stringify(STORE_URL)};
+      await open().close();
+      if (process.getuid() === 0) process.setuid(65534);
+      console.log(open(${JSON.stringify({ dir, appendonly: false })}).call("PING"));`;
+    const words = ["--input-type=module", "--eval", source];
+    const { stdout, stderr } = await runProgram(process.execPath, words);
+    chmodSync(dir, 0o700);
+    assert.equal(stdout, "PONG\n", stderr);
+  });
+
+  test("is kept before a save replaces it, if only a module's own data is skipped", async (t) => {
+    const dir = folder(t);
+    const file = writeModuleData(dir);
     const [, log] = await visit(start(dir, { save: [] }));
     assert.match(log, /Skipping data of the module type graphdata/);
     const [kept] = readdirSync(path.join(dir, "discarded"));

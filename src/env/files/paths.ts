@@ -1,6 +1,8 @@
 /** Paths as applications write them, for the layers that do not see Node's modules. */
 import {
+  accessSync,
   closeSync,
+  constants,
   existsSync,
   fstatSync,
   mkdirSync,
@@ -44,6 +46,16 @@ export function removeFile(...parts: string[]): void {
 /** Unix milliseconds; 0 if there is no such file. */
 export function modifiedMs(...parts: string[]): number {
   return statSync(resolve(...parts), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+}
+
+/** Whether the path exists, and this process may not write there. */
+export function isReadOnly(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK);
+    return false;
+  } catch {
+    return existsSync(path);
+  }
 }
 
 /** Up to `length` bytes from the start of a file; null if it cannot be read. */

@@ -1,8 +1,10 @@
 /** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
 
+import { fromBinary } from "../../base/bytes.ts";
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import { savesSnapshots } from "../../config/keeping.ts";
 import type { Disk, Done, InputFile, Opened } from "../../env/files/disk.ts";
+import { isReadOnly } from "../../env/files/paths.ts";
 import { writeAuxField } from "../../rdb/file.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import type { Locked } from "../../server/dispatch/barrier.ts";
@@ -113,10 +115,16 @@ export class SnapshotFile {
         log("notice", `Done loading RDB, keys loaded: ${keys}, keys expired: ${expired}.`);
         log("notice", `DB loaded from disk: ${seconds} seconds`);
       }
-      const wouldLose = hasSkippedOther && isStart && !isReplica && savesSnapshots(context.config);
+      const wouldLose = hasSkippedOther && isStart && !isReplica && this.willBeReplaced();
       if (problem === null && (skippedKeys > 0 || wouldLose)) this.keepOriginal(skippedKeys, done);
       else done(problem);
     });
+  }
+
+  /** There are save points, and the folder is not one that a store only reads. */
+  private willBeReplaced(): boolean {
+    const { config } = this.parts.context;
+    return savesSnapshots(config) && !isReadOnly(fromBinary(config.dir));
   }
 
   /**
