@@ -75,7 +75,7 @@ export class ReplyDecoder extends ElementReader {
   private name(): string {
     const { at, bytes } = this;
     this.readLine();
-    if (this.mark !== BULK || this.count > NAME_BYTES_MAX)
+    if (this.mark !== BULK || this.isNil || this.count > NAME_BYTES_MAX)
       return this.open(bytes, at).value(false) as string;
     let hash = 0;
     for (let i = 0; i < this.count; i++)
