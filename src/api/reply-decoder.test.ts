@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { isAscii } from "node:buffer";
 import { test } from "node:test";
 import { Random, seedText, testSeed } from "../../test/support/random.ts";
 import { ReplySplitter } from "../base/reply-splitter.ts";
@@ -136,5 +137,16 @@ test("a record has its own names, whatever records came before", () => {
     const record = decoder.open(line(["%4", ...pairs].join("\r\n"))).record();
     const wanted = new Map(names.map((name, i) => [name, String(i)]));
     assert.deepEqual(Object.entries(record), [...wanted], seedText(seed));
+  }
+});
+
+test("one character beyond ASCII is decoded wherever it is in a long array", () => {
+  const decoder = new ReplyDecoder((text) => new Error(text), isAscii);
+  for (const at of [-1, 0, 20, 39, -1]) {
+    const items = Array.from({ length: 40 }, (_, i) => `${"x".repeat(30)}${i === at ? "é" : i}`);
+    const bulks = items.map((item) => `$${Buffer.byteLength(item)}\r\n${item}`);
+    const wire = line(["*2", "*20", ...bulks.slice(0, 20), "*20", ...bulks.slice(20)].join("\r\n"));
+    decoder.expect(wire.length);
+    assert.deepEqual(decoder.open(wire).value(false), [items.slice(0, 20), items.slice(20)]);
   }
 });

@@ -9,6 +9,7 @@
  *   errors       what `errorOf` makes of their text, as a value
  *   text that is longer than a string can be      throws a StoreError, code TOOLONG
  */
+import { latin1 } from "../base/bytes.ts";
 import {
   ATTRIBUTES,
   BIG_NUMBER,
@@ -25,7 +26,7 @@ import {
   STATUS,
   VERBATIM,
 } from "../base/element-reader.ts";
-import { textOf } from "./text.ts";
+import { SHORT_TEXT_MAX, textOf } from "./text.ts";
 
 const MINUS = 45;
 const LOWER_T = 116;
@@ -34,6 +35,8 @@ const ZERO = 48;
 const SAFE_DIGITS = 15;
 const LOOP_BYTES_MAX = 32;
 const NAME_BYTES_MAX = 32;
+const CHECKED_BYTES_MIN = 1024;
+const CHECKED_BYTES_MAX: number = 1 << 20;
 /** V8 makes a dictionary of a new array that is far longer. */
 const PRESIZED_ITEMS_MAX: number = 1 << 20;
 
@@ -47,11 +50,22 @@ export const AS_TEXT: Reading = (decoder) => decoder.value(false);
 export const AS_BUFFERS: Reading = (decoder) => decoder.value(true);
 
 export class ReplyDecoder extends ElementReader {
+  /** Where the reply ends, while it is unchecked and that is known; else 0. */
+  private uncheckedEnd = 0;
+  private isAscii = false;
   private readonly errorOf: (text: string) => Error;
+  private readonly checkAscii: (bytes: Uint8Array) => boolean;
 
-  constructor(errorOf: (text: string) => Error) {
+  constructor(errorOf: (text: string) => Error, checkAscii = (_: Uint8Array): boolean => false) {
     super();
+    this.checkAscii = checkAscii;
     this.errorOf = errorOf;
+  }
+
+  /** Tells where the next reply ends. One check for ASCII then serves all strings of an array. */
+  expect(end: number): void {
+    this.uncheckedEnd = end;
+    this.isAscii = false;
   }
 
   /** The next value, with Buffers for strings if `asBuffers`. */
@@ -122,6 +136,10 @@ export class ReplyDecoder extends ElementReader {
   private aggregate(asBuffers: boolean): unknown {
     const { count, mark } = this;
     if (count < 0) return null;
+    const bytes = this.uncheckedEnd - this.at;
+    this.uncheckedEnd = 0;
+    if (!asBuffers && bytes >= CHECKED_BYTES_MIN && bytes <= CHECKED_BYTES_MAX)
+      this.isAscii = this.checkAscii(this.bytes.subarray(this.at, this.at + bytes));
     if (mark !== MAP) {
       const list = new Array<unknown>(Math.min(count, PRESIZED_ITEMS_MAX));
       for (let i = 0; i < count; i++) list[i] = this.value(asBuffers);
@@ -140,6 +158,8 @@ export class ReplyDecoder extends ElementReader {
     const { at, count } = this;
     if (count < 0) return null;
     this.at = at + count + 2;
+    if (this.isAscii && !asBuffers && count > SHORT_TEXT_MAX)
+      return latin1(this.bytes, at + skipped, at + count);
     return stringOf(this.bytes, at + skipped, at + count, asBuffers);
   }
 }

@@ -1,7 +1,7 @@
 /** Decodes the bytes of replies as strings. */
 import { StoreError } from "./errors.ts";
 
-const SHORT_TEXT_MAX = 16;
+export const SHORT_TEXT_MAX = 16;
 /** Text below this length always fits in a string. */
 const LONG_TEXT_BYTES = 1 << 28;
 

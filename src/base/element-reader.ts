@@ -28,6 +28,8 @@ const MINUS = 45;
 const ZERO = 48;
 const COUNT_DIGITS_MAX = 15;
 const SHOWN_BYTES_MAX = 40;
+const HEAD_BITS = 3;
+const HEAD_MASK = 7;
 
 /** What follows a mark. The last two are also the elements for each unit of the count. */
 const UNKNOWN = 0;
@@ -45,6 +47,23 @@ export const NO_REPLY: Buffer = Buffer.alloc(0);
 
 /** The bytes are no reply, so their connection cannot go on. */
 export class ProtocolError extends Error {}
+
+/**
+ * Most elements are strings of under 1,000 bytes. For their line, this is the count, with the
+ * line's length in the low bits. For any other line it is -1.
+ */
+function shortHead(bytes: Uint8Array, at: number): number {
+  if (at + 6 > bytes.length || bytes[at] !== BULK) return -1;
+  const first = bytes[at + 1]! - ZERO;
+  if (first >>> 0 > 9) return -1;
+  if (bytes[at + 2] === CR) return (first << HEAD_BITS) | 4;
+  const second = bytes[at + 2]! - ZERO;
+  if (second >>> 0 > 9) return -1;
+  if (bytes[at + 3] === CR) return ((10 * first + second) << HEAD_BITS) | 5;
+  const third = bytes[at + 3]! - ZERO;
+  if (third >>> 0 > 9 || bytes[at + 4] !== CR) return -1;
+  return ((100 * first + 10 * second + third) << HEAD_BITS) | 6;
+}
 
 export class ElementReader {
   bytes: Uint8Array = NO_REPLY;
@@ -91,17 +110,11 @@ export class ElementReader {
 
   /** Like `read`, but stops before the body of a bulk string. */
   readLine(): boolean {
-    const { at, bytes } = this;
-    // Most elements are strings of under 1,000 bytes. This much is inlined into the callers' loops.
-    if (at + 6 > bytes.length || bytes[at] !== BULK) return this.readAnyLine();
-    let end = at + 1;
-    let count = 0;
-    for (; end < at + 4 && (bytes[end]! - ZERO) >>> 0 <= 9; end++)
-      count = 10 * count + bytes[end]! - ZERO;
-    if (end === at + 1 || bytes[end] !== CR) return this.readAnyLine();
+    const head = shortHead(this.bytes, this.at);
+    if (head < 0) return this.readAnyLine();
     this.mark = BULK;
-    this.count = count;
-    this.at = end + 2;
+    this.count = head >> HEAD_BITS;
+    this.at += head & HEAD_MASK;
     return true;
   }
 
@@ -144,10 +157,20 @@ export class ElementReader {
     return count >= 0 || bytes[start + 1] === ZERO + 1;
   }
 
-  /** Passes `count` values with all their parts. They must be there. */
-  skip(count: number): void {
-    for (let left = count; left > 0 && this.read(); )
-      left += this.children - (this.mark === ATTRIBUTES ? 0 : 1);
+  /** Passes `count` values with all their parts. Returns how many elements are not there yet. */
+  skip(count: number): number {
+    const { bytes } = this;
+    let left = count;
+    while (left > 0) {
+      const head = shortHead(bytes, this.at);
+      const end = this.at + (head & HEAD_MASK) + (head >> HEAD_BITS) + 2;
+      if (head >= 0 && end <= bytes.length) {
+        this.at = end;
+        left--;
+      } else if (this.read()) left += this.children - (this.mark === ATTRIBUTES ? 0 : 1);
+      else break;
+    }
+    return left;
   }
 
   /** Reads the next element that is no attribute. Attributes only describe what follows them. */

@@ -34,10 +34,7 @@ export class ReplySplitter {
   /** Finds the next reply, without the attributes before it. Throws a ProtocolError. */
   next(): boolean {
     const { parts, reader } = this;
-    while (this.left > 0) {
-      if (reader.read()) this.left += reader.children - (reader.mark === ATTRIBUTES ? 0 : 1);
-      else if (!this.refill()) return false;
-    }
+    while ((this.left = reader.skip(this.left)) > 0) if (!this.refill()) return false;
     this.bytes = reader.bytes as Buffer;
     this.start = this.from;
     this.end = reader.at;

@@ -5,7 +5,7 @@ import type { Request } from "./peers.ts";
 import type { ServerReply } from "./reply-reader.ts";
 import { type Fields, fieldsOf, itemsOf, mapOf, numberOf, stringOf } from "./reply-values.ts";
 
-/** The fields of a key specification's `begin_search` and `find_keys`. A missing number is NaN. */
+/** The fields of a key specification's `begin_search` and `find_keys`. A missing number is -1. */
 type KeySpec = Readonly<Record<(typeof SPEC_NUMBERS)[number], number>> & {
   readonly keyword: string | undefined;
 };
@@ -39,8 +39,16 @@ const STATEFUL =
 /** For a server that does not tell. */
 const BLOCKING = /^b(?:[lr]pop|lmove|rpoplpush|[lz]mpop|zpopm(?:in|ax))$/;
 
-const ALWAYS_WRITES = /^(?:p?setex|h?mset|hset|(?:de|h?in)cr(?:by|byfloat)?|[lr]push)$/;
-const COUNTS_CHANGES = /^(?:del|unlink|hdel|[sz](?:add|rem)|h?setnx|p?expire)$/;
+/** By command, the kind of reply that proves a write. */
+const PROOFS: ReadonlyMap<unknown, string> = new Map(
+  Object.entries({
+    any: "SETEX PSETEX MSET HMSET HSET LPUSH RPUSH",
+    number: "INCR DECR INCRBY DECRBY HINCRBY INCRBYFLOAT HINCRBYFLOAT",
+    count: "DEL UNLINK HDEL SADD SREM ZADD ZREM SETNX HSETNX EXPIRE PEXPIRE",
+    status: "SET",
+    id: "XADD",
+  }).flatMap(([proof, names]) => names.split(" ").map((name) => [name, proof] as const)),
+);
 /** Options of SET and XADD: a time in the past, or an entry that the stream has had. */
 const MAY_SKIP_WRITE = /^(?:[ep]xat|idmp|idmpauto)$/i;
 
@@ -54,19 +62,21 @@ export function lowerWord(word: Word | undefined): string {
   return (typeof word === "string" ? word : String(asText(word))).toLowerCase();
 }
 
+function placeOf(keyword: string, words: Request, from: number): number {
+  return words.findIndex((word, i) => i >= from && lowerWord(word) === keyword);
+}
+
 function addKeys(keys: Word[], spec: KeySpec, words: Request): void {
   const { keystep, keyword } = spec;
   let first = spec.index;
-  if (keyword !== undefined)
-    first = words.findIndex((word, i) => i >= spec.startfrom && lowerWord(word) === keyword) + 1;
+  if (keyword !== undefined) first = placeOf(keyword, words, spec.startfrom) + 1;
   if (!(first > 0 && keystep > 0)) return;
-  let last = first + spec.lastkey;
+  const share = Math.floor((words.length - first) / Math.max(spec.limit, 1));
+  let last = first + spec.lastkey + (spec.lastkey < 0 ? share : 0);
   if (spec.keynumidx >= 0) {
     const count = Number(lowerWord(words[first + spec.keynumidx]));
     first += spec.firstkey;
     last = first + (count - 1) * keystep;
-  } else if (last < first) {
-    last += Math.floor((words.length - first) / (spec.limit || 1));
   }
   for (let at = first; at <= last && at < words.length; at += keystep) keys.push(words[at]!);
 }
@@ -115,11 +125,10 @@ export function timeoutIn({ name }: Info, words: Request): Timeout | null {
 export function provesWrite(words: Request, reply: ElementReader): boolean {
   const { bytes, mark, start } = reply;
   if (mark === ERROR || reply.isNil) return false;
-  const name = lowerWord(words[0]);
-  if (name === "set" || name === "xadd")
-    return (name === "xadd" || mark === STATUS) && !words.some(maySkipWrite);
-  if (ALWAYS_WRITES.test(name)) return true;
-  return mark === INTEGER && bytes[start]! > ZERO && COUNTS_CHANGES.test(name);
+  const proof = PROOFS.get(words[0]) ?? PROOFS.get(lowerWord(words[0]).toUpperCase());
+  if (proof === "status" || proof === "id")
+    return (proof === "id" || mark === STATUS) && !words.some(maySkipWrite);
+  return proof === "count" ? mark === INTEGER && bytes[start]! > ZERO : proof !== undefined;
 }
 
 function maySkipWrite(word: Word, at: number): boolean {
@@ -135,7 +144,7 @@ function infoOf(name: string, marks: ReadonlySet<string>, specs: readonly Fields
   const isRead = marks.has("readonly");
   const isHarmless = isRead || marks.has("@connection") || marks.has("@admin") || name === "info";
   const keySpecs = specs.map((spec) => ({
-    ...Object.fromEntries(SPEC_NUMBERS.map((field) => [field, Number(spec[field])])),
+    ...Object.fromEntries(SPEC_NUMBERS.map((field) => [field, Number(spec[field] ?? -1)])),
     keyword: spec["keyword"]?.toLowerCase(),
   })) as KeySpec[];
   return {

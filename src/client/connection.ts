@@ -114,6 +114,7 @@ export class Connection {
   private readonly socket: ClientSocket;
   private readonly replies: ReplySplitter = new ReplySplitter();
   private output: RequestText | null = null;
+  private outputMs = 0;
   private first: Waiting | null = null;
   private last: Waiting | null = null;
   /** The first of those whose requests are all still in `output`. */
@@ -207,8 +208,7 @@ export class Connection {
 
   /** Sends a request whose replies go to `onPush`. Those of one turn leave together. */
   send(words: readonly Word[]): void {
-    if (this.output === null) void SETTLED.then(this.flush);
-    const output = (this.output ??= spareOutputs.pop() ?? new RequestText());
+    const output = this.output ?? this.beginOutput();
     output.begin(words.length);
     for (let i = 0; i < words.length; i++) {
       const word = words[i]!;
@@ -218,6 +218,17 @@ export class Connection {
       else output.word(word, 0, word.length);
       if (output.length > OUTPUT_BYTES) this.pass(output);
     }
+  }
+
+  private beginOutput(): RequestText {
+    void SETTLED.then(this.flush);
+    this.outputMs = nowMs();
+    return (this.output = spareOutputs.pop() ?? new RequestText());
+  }
+
+  /** The time, as read once for all requests of a turn. */
+  get turnMs(): number {
+    return this.output === null ? nowMs() : this.outputMs;
   }
 
   private sendLong(output: RequestText, word: string | Uint8Array): void {

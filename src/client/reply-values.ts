@@ -1,6 +1,7 @@
 /** Reads values out of replies. A missing or differently shaped reply reads as empty. */
 import { type Reading, ReplyDecoder } from "../api/reply-decoder.ts";
 import { NO_REPLY } from "../base/element-reader.ts";
+import { isAscii } from "../env/ascii.ts";
 import { ReplyError } from "./client-errors.ts";
 import type { ServerReply } from "./reply-reader.ts";
 
@@ -56,10 +57,11 @@ export function checked(reply: ServerReply): ServerReply {
 }
 
 /** Shared by all calls, since decoding never yields. */
-const decoder = new ReplyDecoder((text) => new ReplyError(text));
+const decoder = new ReplyDecoder((text) => new ReplyError(text), isAscii);
 
 /** The value of the whole reply at `start`, as the embedded store would return it. */
-export function valueOf(bytes: Buffer, start: number, reading: Reading): unknown {
+export function valueOf(bytes: Buffer, start: number, reading: Reading, end = 0): unknown {
+  decoder.expect(end);
   try {
     return reading(decoder.open(bytes, start));
   } finally {

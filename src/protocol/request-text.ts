@@ -17,8 +17,8 @@ const KEPT_BYTES = 1 << 17;
 /** A marker, a number and the end of its line. */
 const HEAD_BYTES = 16;
 const PART_BYTES = 1 << 20;
-/** Up to this length, a loop is cheaper than two calls into Node. */
-const LOOP_CHARS_MAX = 32;
+/** Up to this length, a loop is cheaper than a call into Node. */
+const LOOP_CHARS_MAX = 24;
 const STAR = 42;
 const DOLLAR = 36;
 
@@ -103,9 +103,9 @@ export class RequestText implements CommandWriter {
     this.endWord(0);
   }
 
-  /** Begins a word whose bytes are elsewhere. `endWord(0)` follows them. */
-  head(length: number): void {
-    this.reserve(HEAD_BYTES);
+  /** Begins a word, of which `room` bytes will be in `bytes`. `endWord` follows those. */
+  head(length: number, room = 0): void {
+    this.reserve(room + HEAD_BYTES);
     this.number(DOLLAR, length);
   }
 
@@ -234,18 +234,19 @@ export class RequestText implements CommandWriter {
   /** Like `text`, for any characters. */
   utf8(word: string): void {
     const start = this.length;
-    if (word.length <= LOOP_CHARS_MAX) {
-      this.reserve(word.length + HEAD_BYTES);
-      this.number(DOLLAR, word.length);
-      if (writeAscii(this.bytes, this.length, word)) {
-        this.endWord(word.length);
-        return;
-      }
-      this.length = start;
+    this.head(word.length, word.length);
+    // The room is too large for a longer text to be cut off at just this length.
+    const isAscii =
+      word.length <= LOOP_CHARS_MAX
+        ? writeAscii(this.bytes, this.length, word)
+        : writeUtf8(this.bytes, this.length, word) === word.length;
+    if (isAscii) {
+      this.endWord(word.length);
+      return;
     }
+    this.length = start;
     const length = Buffer.byteLength(word);
-    this.reserve(length + HEAD_BYTES);
-    this.number(DOLLAR, length);
+    this.head(length, length);
     this.endWord(writeUtf8(this.bytes, this.length, word));
   }
 

@@ -5,13 +5,7 @@
  * connection is lost is never sent twice.
  */
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
-import {
-  BULK,
-  BULK_ERROR,
-  type ElementReader,
-  ERROR,
-  NO_REPLY,
-} from "../../base/element-reader.ts";
+import { BULK, BULK_ERROR, ElementReader, ERROR, NO_REPLY } from "../../base/element-reader.ts";
 import { nowMs } from "../../env/client-time.ts";
 import { ConnectionError, closedError, ReplyError, refusalIn } from "../client-errors.ts";
 import { lowerWord, provesWrite, type Timeout } from "../command-info.ts";
@@ -78,6 +72,8 @@ export type CallRouter = {
 /** Other reads queue behind REPL WAIT, so the primary is asked instead of waiting for long. */
 const CATCH_UP_MS = 100;
 
+const proofs = new ElementReader();
+
 /** Infinity for a timeout of 0. The server refuses a malformed one at once. */
 function blockMsOf({ requests, timeout }: Errand): number {
   const ms = timeout ? Number(lowerWord(requests[0]![timeout.at])) * timeout.unitMs : 0;
@@ -123,7 +119,7 @@ export class Call extends Waiting {
   private readonly reading: Reading;
   private resolve!: (value: unknown) => void;
   private reject!: (error: unknown) => void;
-  private readonly startMs: number = nowMs();
+  private startMs = 0;
   /** Made at the first failure. */
   private retries: { backOff: BackOff; redirects: number; readonly blockEndMs: number } | null =
     null;
@@ -132,6 +128,7 @@ export class Call extends Waiting {
   private error: string | null = null;
   private result: Buffer = NO_REPLY;
   private resultAt = 0;
+  private resultBytes = 0;
   private witnesses: Witnesses | null = null;
   private sentAt = 0;
 
@@ -151,6 +148,7 @@ export class Call extends Waiting {
     });
     this.router.begun();
     this.attempt();
+    this.startMs ||= nowMs();
     return promise;
   }
 
@@ -194,9 +192,10 @@ export class Call extends Waiting {
     const requests = this.begin();
     this.connection = connection;
     this.patienceMs = timeoutMs;
+    this.startMs ||= connection.turnMs;
     if (mayWrite) {
       this.witnesses = peers.witnessesAt(this.target.address);
-      this.sentAt = this.witnesses.begin(connection, this.retries ? nowMs() : this.startMs);
+      this.sentAt = this.witnesses.begin(connection, connection.turnMs);
     }
     const isScript = mayWrite && hash !== undefined;
     connection.submit(isScript ? scripts.shorten(connection, hash, requests) : requests, this);
@@ -212,6 +211,7 @@ export class Call extends Waiting {
     } else if (left === this.trailing) {
       this.result = left === 0 ? bytes : ownCopy(bytes, start, end);
       this.resultAt = left === 0 ? start : 0;
+      this.resultBytes = end - start;
     }
     if (left === 0) this.answered();
   }
@@ -219,8 +219,10 @@ export class Call extends Waiting {
   private answered(): void {
     const { connection, errand, error, result, resultAt } = this;
     if (this.witnesses !== null) {
-      const proves: Reading = (reader) => hasWritten(errand.requests, reader);
-      this.endWrite(result !== NO_REPLY && valueOf(result, resultAt, proves) === true);
+      this.endWrite(
+        result !== NO_REPLY && hasWritten(errand.requests, proofs.open(result, resultAt)),
+      );
+      proofs.open(NO_REPLY);
       if (error !== null && errand.hash !== undefined)
         this.router.scripts.refused(connection!, errand.hash, error);
     }
@@ -230,7 +232,7 @@ export class Call extends Waiting {
     }
     errand.answeredBy?.(this.target.address);
     try {
-      this.succeed(valueOf(result, resultAt, this.reading));
+      this.succeed(valueOf(result, resultAt, this.reading, resultAt + this.resultBytes));
     } catch (thrown) {
       this.refuse(thrown);
     }

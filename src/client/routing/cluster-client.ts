@@ -129,11 +129,15 @@ export class ClientSession {
   static {
     const sending = (name: MethodName, arity = arityOf(name)) =>
       function (this: ClientSession, ...args: unknown[]) {
-        return this.#start((sender) => {
+        // Like `#start`, without a closure for each call.
+        try {
+          this.#sender.router.assertOpen();
           const call = prepare(name, args);
           if (args.length > arity) checkSurplus(name, args);
-          return sender.spread(call);
-        });
+          return this.#sender.spread(call);
+        } catch (error) {
+          return Promise.reject(error);
+        }
       };
     const iterating = (name: MethodName) =>
       async function* (this: ClientSession, ...args: unknown[]) {

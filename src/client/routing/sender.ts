@@ -32,13 +32,14 @@ export type Traits = {
 type Sending = Pick<Errand, "answeredBy" | "hash" | "retryMs" | "signal"> & {
   readonly slot?: number;
   readonly key?: Word;
-  /** A slot that stands for all the keys, if the caller has checked them. */
-  readonly keySlot?: number;
+  /** The caller has checked that the first key stands for all. */
+  readonly isWhole?: boolean;
   readonly isAtomic?: boolean;
   readonly watch?: OpenWatch | undefined;
 };
 
-const PLAINLY: Sending = {};
+const PLAINLY: Sending = { isWhole: false };
+const WHOLE: Sending = { isWhole: true };
 
 /** Primaries, each with one of its slots. */
 type Holders = [address: string, slot: number][];
@@ -157,11 +158,15 @@ export class Sender {
   /** Sends a typed method's command wherever it must go. */
   spread(call: PreparedCall): Promise<unknown> {
     const { words } = call;
-    if (!SPREAD.has(words[0]!)) return this.send([words], call.read);
+    return SPREAD.has(words[0]!) ? this.#spread(call) : this.send([words], call.read);
+  }
+
+  #spread(call: PreparedCall): Promise<unknown> {
+    const { words } = call;
     const { name } = this.#traits.commands.of(words);
     if (!SPLIT.has(name)) return this.#gather(call, () => this.#askAll(words, name));
     const byWriter = SPLIT_BY_WRITER.has(name) && this.router.directory.scopes.length > 0;
-    const slot = slotOf(words[1] ?? "");
+    const slot = this.#slotOf(words[1] ?? "");
     const isWhole = (): boolean =>
       !byWriter &&
       (this.#traits.takesCrossSlot || words.every((key, i) => i < 2 || slotOf(key) === slot));
@@ -169,7 +174,7 @@ export class Sender {
       words.length <= 2 ||
       (isWhole() && !(this.#traits.hasOwners && this.#traits.takesCrossSlot))
     )
-      return this.send([words], call.read, { keySlot: slot });
+      return this.send([words], call.read, WHOLE);
     const reading = call.asBuffers ? AS_BUFFERS : AS_TEXT;
     const send = (): Promise<unknown> =>
       isWhole() ? this.send([words], reading) : this.#split(words, name, byWriter, reading);
@@ -315,22 +320,29 @@ export class Sender {
     }
   }
 
-  #refuseCrossSlot(keys: readonly Word[], slots: readonly number[]): void {
-    const other = slots.findIndex((slot) => slot !== slots[0]);
-    if (other < 0 || this.#traits.takesCrossSlot) return;
-    const where = (i: number): string =>
-      `"${Buffer.from(bytesOfWord(keys[i]!))}" is in slot ${slots[i]}`;
+  /** Without a cluster, all slots lead to the same node. */
+  #slotOf(key: Word): number {
+    return this.router.directory.isCluster ? slotOf(key) : 0;
+  }
+
+  #refuseCrossSlot(keys: readonly Word[]): void {
+    if (this.#traits.takesCrossSlot) return;
+    const slot = slotOf(keys[0]!);
+    const other = keys.find((key) => slotOf(key) !== slot);
+    if (other === undefined) return;
+    const where = (key: Word): string =>
+      `"${Buffer.from(bytesOfWord(key))}" is in slot ${slotOf(key)}`;
     throw new ReplyError(
-      `CROSSSLOT Keys in request don't hash to the same slot: ${where(0)}, ${where(other)}. Give them one {tag}.`,
+      `CROSSSLOT Keys in request don't hash to the same slot: ${where(keys[0]!)}, ${where(other)}. Give them one {tag}.`,
     );
   }
 
   /** Notes a session's write, or finds the one that its read must see. */
-  #track(slots: readonly number[], isRead: boolean): Written | undefined {
+  #track(keySlot: number | null, isRead: boolean): Written | undefined {
     const all = this.#written;
-    if (all === null || slots.length === 0) return undefined;
+    if (all === null || keySlot === null) return undefined;
     // Where one stream carries all slots, the last token covers them all.
-    const slot = this.#traits.takesCrossSlot ? 0 : slots[0]!;
+    const slot = this.#traits.takesCrossSlot ? 0 : keySlot;
     if (!isRead) all.set(slot, { token: null });
     return all.get(slot);
   }
@@ -344,10 +356,9 @@ export class Sender {
   }
 
   async watch(keys: readonly Word[]): Promise<OpenWatch> {
-    const slots = keys.map(slotOf);
-    this.#refuseCrossSlot(keys, slots);
+    this.#refuseCrossSlot(keys);
     this.#refuseCrossWriter(keys);
-    return this.watches.begin(keys, slots);
+    return this.watches.begin(keys, keys.map(slotOf));
   }
 
   /**
@@ -356,56 +367,33 @@ export class Sender {
    */
   send(commands: readonly Request[], reading: Reading, how: Sending = PLAINLY): Promise<unknown> {
     const keys = how.key === undefined ? [] : [how.key];
-    const infos = commands.map((words) => {
-      const info = this.#traits.commands.of(words);
-      if (info.isStateful) throw statefulError(info);
-      if (info.name !== "migrate") keysOf(info, words, keys);
-      return info;
-    });
-    const slots = how.keySlot === undefined ? keys.map(slotOf) : [how.keySlot];
-    const { watch } = how;
-    if (watch !== undefined)
-      return this.watches.exec(watch, this.#errandOf(commands, how, infos, keys, slots), reading);
-    if (slots.length < 2 || slots.every((slot) => slot === slots[0]))
-      return this.router.run(this.#errandOf(commands, how, infos, keys, slots), reading);
-    return this.#despiteChange(() =>
-      this.router.run(this.#errandOf(commands, how, infos, keys, slots), reading),
-    );
-  }
-
-  #errandOf(
-    commands: readonly Request[],
-    how: Sending,
-    infos: readonly Info[],
-    keys: readonly Word[],
-    slots: readonly number[],
-  ): Errand {
-    if (slots.length > 1) this.#refuseCrossSlot(keys, slots);
-    if (how.watch !== undefined) {
-      const all = [...how.watch.keys, ...keys];
-      this.#refuseCrossSlot(all, [...how.watch.slots, ...slots]);
-      this.#refuseCrossWriter(all);
-    }
+    let first: Info | undefined;
     let isRead = true;
     let mayWrite = false;
-    for (const info of infos) {
+    let mayWriteKeys = false;
+    for (let i = 0; i < commands.length; i++) {
+      const info = this.#traits.commands.of(commands[i]!);
+      if (info.isStateful) throw statefulError(info);
+      if (info.name !== "migrate") keysOf(info, commands[i]!, keys);
+      if (info.name === "script|flush") this.router.scripts.clear();
+      first ??= info;
       isRead &&= info.isRead;
       mayWrite ||= info.mayWrite;
-      if (info.name === "script|flush") this.router.scripts.clear();
-      // No token covers a write without keys, such as FLUSHALL.
-      const isKeyless = this.#written !== null && keys.length === 0;
-      if (isKeyless && (info.marks.has("write") || info.marks.has("@scripting")))
-        this.#prefersReplica = false;
+      if (this.#written !== null)
+        mayWriteKeys ||= info.marks.has("write") || info.marks.has("@scripting");
     }
-    const awaits = how.isAtomic ? undefined : awaitedBy(infos[0]!, commands[0]!);
-    return {
+    // No token covers a write without keys, such as FLUSHALL.
+    if (mayWriteKeys && keys.length === 0) this.#prefersReplica = false;
+    const slot = keys.length === 0 ? null : this.#slotOf(keys[0]!);
+    const awaits = how.isAtomic ? undefined : awaitedBy(first!, commands[0]!);
+    const errand: Errand = {
       requests: how.isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands,
-      slot: how.slot ?? slots[0] ?? null,
+      slot: how.slot ?? slot,
       key: keys[0],
       isRead,
       mayWrite,
       awaits,
-      timeout: awaits === "data" ? timeoutIn(infos[0]!, commands[0]!) : null,
+      timeout: awaits === "data" ? timeoutIn(first!, commands[0]!) : null,
       hash: how.hash,
       retryMs: how.retryMs,
       signal: how.signal,
@@ -414,9 +402,33 @@ export class Sender {
         this.#prefersReplica &&
         isRead &&
         keys.length > 0 &&
-        !infos[0]!.name.endsWith("scan") &&
-        !this.watches.covers(how.keySlot === undefined ? slots : keys.map(slotOf)),
-      written: this.#track(slots, isRead),
+        !first!.name.endsWith("scan") &&
+        !this.watches.covers(keys.map(slotOf)),
+      written: this.#track(slot, isRead),
     };
+    const isChecked = how.isWhole === true || keys.length < 2;
+    if (isChecked && how.watch === undefined) return this.router.run(errand, reading);
+    return this.#checkAndRun(errand, reading, keys, how.watch);
+  }
+
+  #checkAndRun(
+    errand: Errand,
+    reading: Reading,
+    keys: readonly Word[],
+    watch: OpenWatch | undefined,
+  ): Promise<unknown> {
+    if (watch !== undefined) {
+      const all = [...watch.keys, ...keys];
+      this.#refuseCrossSlot(all);
+      this.#refuseCrossWriter(all);
+      return this.watches.exec(watch, errand, reading);
+    }
+    const run = (): Promise<unknown> => {
+      this.#refuseCrossSlot(keys);
+      return this.router.run(errand, reading);
+    };
+    const slot = this.#slotOf(keys[0]!);
+    const mayChange = this.#traits.hasOwners && keys.some((key) => slotOf(key) !== slot);
+    return mayChange ? this.#despiteChange(run) : run();
   }
 }
