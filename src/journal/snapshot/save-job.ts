@@ -44,9 +44,8 @@ function baseEnd({ context: { config } }: JournalDeps): string {
 /** Cleans up after interrupted rewrites. Call only at startup, once the log is locked. */
 export function removeUnfinishedBases(parts: JournalDeps): void {
   const { context, disk, pathOf } = parts;
-  const end = baseEnd(parts);
   for (const name of disk.list(context.config.dir) ?? [])
-    if (name.startsWith("temp-") && name.endsWith(end)) disk.remove(pathOf(name));
+    if (name.startsWith("temp-") && name.endsWith(baseEnd(parts))) disk.remove(pathOf(name));
 }
 
 export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
