@@ -92,7 +92,10 @@ export function adaptChildren(additions: Additions, rewrite: Rewrite, preload: P
     },
   };
   threads.Worker = new Proxy(threads.Worker, adapter);
-  const { Bun: bun, Worker } = globalThis as { Bun?: Bun; Worker?: typeof threads.Worker };
+  const { Bun: bun, Worker } = globalThis as unknown as {
+    Bun?: Bun;
+    Worker?: typeof threads.Worker;
+  };
   if (bun === undefined) return;
   Reflect.set(globalThis, "Worker", new Proxy(Worker!, adapter));
   adaptBunChildren(bun, extended);
