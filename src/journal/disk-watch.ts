@@ -106,7 +106,8 @@ export class DiskWatch {
     return result;
   }
 
-  private readonly blocking =
+  /** Wraps a call that may block on the disk. */
+  readonly blocking =
     <Args extends unknown[], Result>(call: (...args: Args) => Result) =>
     (...args: Args): Result => {
       this.begin();

@@ -193,8 +193,11 @@ export class SnapshotFile {
         tried();
       },
     };
-    // Deferred: the session may not be marked as waiting yet.
-    soon(() => saveSnapshot(this.parts, plan));
+    // Deferred: the session may not be marked as waiting yet, and a dozing thread is not watched.
+    soon(() => {
+      this.forgetOwn();
+      saveSnapshot(this.parts, plan);
+    });
   }
 
   private get path(): string {
@@ -203,6 +206,7 @@ export class SnapshotFile {
 
   /** Saves at once: all shards are locked, and the disk calls back before it returns. */
   saveLocked(done: Done, isBesideOther = false): void {
+    this.forgetOwn();
     const changes = this.parts.context.stats.sum("dirty");
     this.write(
       this.parts.lockedDisk,
@@ -227,11 +231,19 @@ export class SnapshotFile {
   adopt(path: string): string | null {
     let problem: string | null = null;
     this.overtake();
-    const { config, store } = this.parts.context;
-    forgetOwnSnapshot(config);
+    this.forgetOwn();
     this.parts.lockedDisk.rename(path, this.path, (error) => (problem = error));
-    noteOwnSnapshot(config, store.clock.unixMs);
+    this.noteOwn();
     return problem;
+  }
+
+  private forgetOwn(): void {
+    this.parts.diskWatch.blocking(forgetOwnSnapshot)(this.parts.context.config);
+  }
+
+  private noteOwn(): void {
+    const { config, store } = this.parts.context;
+    this.parts.diskWatch.blocking(noteOwnSnapshot)(config, store.clock.unixMs);
   }
 
   /**
@@ -258,9 +270,8 @@ export class SnapshotFile {
     const { config, files, log, store } = context;
     const began = store.clock.monotonicMs();
     if (!isBesideOther) files.set("saving_since", unixSeconds());
-    forgetOwnSnapshot(config);
     return (error) => {
-      noteOwnSnapshot(config, store.clock.unixMs);
+      this.noteOwn();
       if (!isBesideOther) files.set("saving_since", 0);
       files.set("tried_at", unixSeconds());
       // An abandoned snapshot says nothing about the disk, so it does not stop writes.
