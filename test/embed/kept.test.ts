@@ -99,7 +99,7 @@ describe("open({ dir })", () => {
   test("refuses to ignore writes that only the log has", async (t) => {
     const dir = folder(t);
     visit({ dir });
-    await run(`open(${JSON.stringify({ dir })}).incr("runs");`);
+    await run(`(globalThis.store = open(${JSON.stringify({ dir })})).incr("runs");`);
     assert.throws(() => open({ dir, appendonly: false }), {
       code: "DATA",
       message: /only appendonlydir has.* move appendonlydir away.* turn appendonly on/,
