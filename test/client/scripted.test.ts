@@ -14,6 +14,7 @@ import {
 const COMMANDS = [
   ["get", 2, ["readonly"], 1, 1, 1],
   ["incr", 2, ["write"], 1, 1, 1],
+  ["mset", -3, ["write"], 1, -1, 2],
 ];
 
 /**
@@ -24,7 +25,7 @@ async function stage(t: TestContext) {
   const at = (...nodes: { port: number }[]): Said => [
     [0, 16383, ...nodes.map(({ port }) => ["127.0.0.1", port])],
   ];
-  const world = { slots: at(a), scopes: [] as Said, refreshes: 0 };
+  const world = { slots: at(a), scopes: [] as Said, settings: [] as Said, refreshes: 0 };
   const heard: string[] = [];
   const replies: ReturnType<Script>[] = [];
   for (const [name, server] of Object.entries({ a, b })) {
@@ -33,6 +34,7 @@ async function stage(t: TestContext) {
       const known = {
         "CLUSTER SLOTS": world.slots,
         "SCOPE LIST": world.scopes,
+        "CONFIG GET shard-owners*": world.settings,
         COMMAND: COMMANDS,
         "HELLO 3": ["mode", "cluster"],
       }[line];
@@ -195,6 +197,27 @@ test("a session drops the answer of a replica that lags, and needs a token to as
   await session.incr("k");
   await session.get("k");
   assert.deepEqual(heard.slice(-2), ["a REPL TOKEN", "a GET k"]);
+});
+
+test("a session reads from a replica after a write that was never sent", async (t) => {
+  const { a, b, at, world, heard, connect } = await stage(t);
+  world.slots = at(a, b);
+  const session = (await connect()).session();
+  await assert.rejects(session.callAny("MSET", "k", 1, "l", 2), { code: "CROSSSLOT" });
+  await session.get("k");
+  assert.equal(heard.at(-1), "b GET k");
+});
+
+test("a session sees the write with which it learns that owners span slots", async (t) => {
+  const { a, b, at, world, heard, replies, connect } = await stage(t);
+  world.slots = at(a, b);
+  world.settings = ["shard-owners", "2", "shard-owners-cross-slot", "no"];
+  const session = (await connect()).session();
+  world.settings = ["shard-owners", "2", "shard-owners-cross-slot", "yes"];
+  replies.push("+OK", "id:9");
+  await session.callAny("MSET", "k", 1, "l", 2);
+  await session.get("k");
+  assert.deepEqual(heard.slice(-2), ["b REPL WAIT id:9 TIMEOUT 100", "b GET k"]);
 });
 
 test("QUIESCED is waited out, and MISDIRECTED is remembered for the prefix", async (t) => {

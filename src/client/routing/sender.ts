@@ -337,14 +337,14 @@ export class Sender {
     );
   }
 
-  /** Notes a session's write, or finds the one that its read must see. */
-  #track(keySlot: number | null, isRead: boolean): Written | undefined {
+  /** As an errand leaves, notes a session's write, or finds the one that its read must see. */
+  #tracked(errand: Errand): Errand {
     const all = this.#written;
-    if (all === null || keySlot === null) return undefined;
+    if (all === null || errand.key === undefined) return errand;
     // Where one stream carries all slots, the last token covers them all.
-    const slot = this.#traits.takesCrossSlot ? 0 : keySlot;
-    if (!isRead) all.set(slot, { token: null });
-    return all.get(slot);
+    const slot = this.#traits.takesCrossSlot ? 0 : slotOf(errand.key);
+    if (!errand.isRead) all.set(slot, { token: null });
+    return { ...errand, written: all.get(slot) };
   }
 
   /** Only a key's writer sees a change in time, so a watch cannot span writers. */
@@ -404,10 +404,10 @@ export class Sender {
         keys.length > 0 &&
         !first!.name.endsWith("scan") &&
         !this.watches.covers(keys.map(slotOf)),
-      written: this.#track(slot, isRead),
     };
     const isChecked = how.isWhole === true || keys.length < 2;
-    if (isChecked && how.watch === undefined) return this.router.run(errand, reading);
+    if (isChecked && how.watch === undefined)
+      return this.router.run(this.#tracked(errand), reading);
     return this.#checkAndRun(errand, reading, keys, how.watch);
   }
 
@@ -421,11 +421,11 @@ export class Sender {
       const all = [...watch.keys, ...keys];
       this.#refuseCrossSlot(all);
       this.#refuseCrossWriter(all);
-      return this.watches.exec(watch, errand, reading);
+      return this.watches.exec(watch, this.#tracked(errand), reading);
     }
     const run = (): Promise<unknown> => {
       this.#refuseCrossSlot(keys);
-      return this.router.run(errand, reading);
+      return this.router.run(this.#tracked(errand), reading);
     };
     const slot = this.#slotOf(keys[0]!);
     const mayChange = this.#traits.hasOwners && keys.some((key) => slotOf(key) !== slot);
