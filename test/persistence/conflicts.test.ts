@@ -64,7 +64,8 @@ for (const peer of ["redis-server", "redis-8", "valkey-9"] as Tool[]) {
 
     test("starts if its server crashed after a snapshot", async (t) => {
       const dir = folder(t);
-      const server = await startPeer({ dir, appendonly: "yes" });
+      // With everysec, Redis replies before it has written its log if an fsync is under way.
+      const server = await startPeer({ dir, appendonly: "yes", appendfsync: "always" });
       const client = await server.connect();
       // The times of files advance in steps of a few milliseconds.
       const tick = ["DEBUG", "SLEEP", "0.02"];
