@@ -13,6 +13,16 @@ const OPTIONS: readonly string[] = [
 ];
 const DATA_SEGMENT = /^\s*\(data /m;
 
+/** Not a literal at the import: the package's declarations would replace the type of `console`. */
+const COMPILER: string = "assemblyscript/asc";
+
+type Compiler = {
+  main(
+    words: readonly string[],
+    host: { writeFile(name: string, contents: Uint8Array | string): void },
+  ): Promise<{ error: Error | null; stderr: { toString(): string } }>;
+};
+
 /** Does nothing if the module is up to date, since the compiler takes seconds to load. */
 export async function buildKernels(root: string): Promise<void> {
   const names = readdirSync(join(root, SOURCES)).filter((name) => name.endsWith(".ts"));
@@ -24,7 +34,7 @@ export async function buildKernels(root: string): Promise<void> {
   const target = join(root, TARGET);
   if (existsSync(target) && readFileSync(target, "utf8").startsWith(header)) return;
 
-  const { main } = await import("assemblyscript/asc");
+  const { main }: Compiler = await import(COMPILER);
   const outputs = new Map<string, Buffer>();
   const { error, stderr } = await main(
     [...files, ...OPTIONS, "--baseDir", root, "--outFile", "binary", "--textFile", "text"],

@@ -21,7 +21,7 @@ async function canned(replies: Record<string, string>): Promise<net.AddressInfo>
   const server = net.createServer((socket) => {
     const reader = new FrameReader();
     socket.on("error", () => socket.destroy());
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       reader.push(chunk);
       for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
         const name = textOf(itemsOf(frame.reply)[0] ?? frame.reply);

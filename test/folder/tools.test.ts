@@ -26,7 +26,7 @@ async function started(t: TestContext, program: string) {
   const child = spawn(node, [main, "run", "--", node, "-e", source], { detached: true });
   t.after(() => child.stdin.end());
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
-  const next = async (): Promise<string> => (await lines.next()).value;
+  const next = async (): Promise<string> => (await lines.next()).value ?? "";
   const { hostname: host, password, port } = new URL(await next());
   return { child, next, server: { host, password, port: Number(port) } };
 }

@@ -57,7 +57,7 @@ export function fuzz(plan: Plan): Promise<void> {
       if (process.cpuUsage(since).user > INPUT_SECONDS * 1e6) fail("it hangs");
       if (process.memoryUsage.rss() > RESIDENT_BYTES) fail("it takes too much memory");
     }, 200);
-    worker.on("error", (error) => fail(error.stack ?? String(error)));
+    worker.on("error", (error: Error) => fail(error.stack ?? String(error)));
     worker.on("exit", (code) => {
       clearInterval(watch);
       if (code === 0) resolve();

@@ -3,10 +3,7 @@
 import { HAS_LAYOUTS, KERNEL } from "../../src/env/linux/layouts.ts";
 import { withoutWarnings } from "../../src/env/runtime.ts";
 
-type Ffi = {
-  dlopen(path: null, signatures: object): { functions: { prctl(...words: unknown[]): number } };
-  getRawPointer(view: ArrayBufferView): bigint;
-};
+type Ffi = typeof import("node:ffi");
 
 const [LOAD_WORD, JUMP_IF_EQUAL, RETURN] = [0x20, 0x15, 0x06];
 const [SECCOMP_RET_ERRNO, SECCOMP_RET_ALLOW] = [0x50000, 0x7fff0000];

@@ -7,7 +7,7 @@
 import { cpSync, mkdirSync, readdirSync, rmdirSync, statSync } from "node:fs";
 import path from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import spawn from "cross-spawn";
+import { spawnSync } from "cross-spawn";
 import { stampPath, writeStamp } from "../../scripts/build-stamp.ts";
 import { VERSION } from "../../src/version.ts";
 import { repositoryRoot } from "./environment.ts";
@@ -91,7 +91,7 @@ async function upToDate(
 
 function build(kind: string, words: readonly string[]): void {
   const startedAt = new Date();
-  const { error, status, stderr, stdout } = spawn.sync("npm", words, { cwd: repositoryRoot });
+  const { error, status, stderr, stdout } = spawnSync("npm", words, { cwd: repositoryRoot });
   if (status !== 0)
     throw new Error(`npm ${words.join(" ")} failed:\n${stdout}\n${stderr}`, { cause: error });
   writeStamp(repositoryRoot, kind, startedAt);

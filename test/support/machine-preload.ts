@@ -26,7 +26,7 @@ function processorTimes(count: number): string {
 
 if (files !== undefined || processors !== undefined) {
   const { readFileSync } = fs;
-  fs.readFileSync = ((file, options) => {
+  fs.readFileSync = ((file: fs.PathOrFileDescriptor, options: BufferEncoding) => {
     const name = String(file).replaceAll(/\/+/g, "/");
     if (files?.[name] !== undefined) return files[name];
     if (name === "/proc/stat" && processors !== undefined) return processorTimes(processors);

@@ -35,7 +35,7 @@ export async function startScripted(
   const server = createServer({ noDelay: true }, (socket) => {
     const reader = new ReplyReader();
     sockets.push(socket.on("error", () => {}));
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       reader.push(chunk);
       for (let request = reader.next(); request && !socket.destroyed; request = reader.next()) {
         const said = scripted.script(itemsOf(request).map(stringOf).join(" "));

@@ -10,7 +10,7 @@ import { existsSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { after } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import spawn from "cross-spawn";
+import { spawn } from "cross-spawn";
 import { endsWithInput, launch as launchServer } from "../../src/env/process/launch.ts";
 import { isWindows } from "../../src/env/runtime.ts";
 import { executable } from "./build.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { testSeed } from "../../../test/support/random.ts";
 import { type ReportedRank, rankOrder } from "./reported-rank.ts";
 

@@ -1,7 +1,7 @@
 /** Runs a program in this process's place, as far as Node can: same terminal, signals and exit. */
 import type { ChildProcess } from "node:child_process";
 import { constants } from "node:os";
-import spawn from "cross-spawn";
+import { spawn } from "cross-spawn";
 import { isWindows } from "../runtime.ts";
 import type { Exit } from "./launch.ts";
 

@@ -146,7 +146,7 @@ export class TlsHandleLink implements Link, InputHost {
     this.state = "handshake";
     const { Socket } = process.getBuiltinModule("node:net");
     const options = { handle: this.wire, manualStart: true, allowHalfOpen: true };
-    this.socket = startTls(new Socket(options as SocketConstructorOpts), this.role, {
+    this.socket = startTls(new Socket(options as unknown as SocketConstructorOpts), this.role, {
       remote: this.remote,
       trusted: () => this.trust(),
       failed: () => this.close(),
