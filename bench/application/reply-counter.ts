@@ -18,7 +18,7 @@ export class ReplyCounter {
 
   /** Throws at an error reply. */
   feed(chunk: Uint8Array, length: number): void {
-    for (let at = 0; at < length; ) {
+    for (let at = 0; at < length;) {
       if (this.bulkBytes > 0) {
         const skipped = Math.min(this.bulkBytes, length - at);
         at += skipped;

@@ -47,7 +47,7 @@ function scene(mode: string, directives: Directives = {}) {
     },
     /** The heir that acknowledges a write within so many timeouts, and has the earlier one. */
     successor(timeouts = 3) {
-      for (const endMs = stage.time.nowMs + timeouts * TIMEOUT_MS; stage.time.nowMs < endMs; ) {
+      for (const endMs = stage.time.nowMs + timeouts * TIMEOUT_MS; stage.time.nowMs < endMs;) {
         stage.time.run(50);
         const [heir] = writersOf(heirs, "{b}");
         if (heir?.askWithin(100, ["SET", "{b}new", 1]) !== "OK") continue;

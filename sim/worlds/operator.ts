@@ -140,7 +140,7 @@ class Operator {
 
   async followAdvice(): Promise<void> {
     const { nodes, stage } = this;
-    for (const endMs = stage.time.nowMs + REPAIR_MS; ; ) {
+    for (const endMs = stage.time.nowMs + REPAIR_MS; ;) {
       stage.time.run(TIMEOUT_MS);
       const problems = await findProblems(stage, this.seed);
       const unrest = problems[0]?.what ?? unlinked(nodes) ?? discord(nodes);

@@ -7,12 +7,7 @@ import { checkOptions, kindOf, optionKinds } from "./options.ts";
 import { type Many, type Text, tuplesOf } from "./words.ts";
 
 export type JsonValue =
-  | null
-  | boolean
-  | number
-  | string
-  | JsonValue[]
-  | { [name: string]: JsonValue };
+  null | boolean | number | string | JsonValue[] | { [name: string]: JsonValue };
 
 export type JsonSetOptions = {
   /** Only if the path has no value. */

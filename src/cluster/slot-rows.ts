@@ -125,7 +125,7 @@ export class SlotRows {
     const { slots } = this.#view;
     const isAnyOpen = slots.migrating.size + slots.importing.size > 0;
     const runs: RowRun[] = [];
-    for (let at = 0; at < changed.length; ) {
+    for (let at = 0; at < changed.length;) {
       const first = changed[at++]!;
       const limit = isAnyOpen ? first + 1 : slots.endOfRun(first);
       let end = first + 1;

@@ -12,8 +12,7 @@ import type { DirectiveName } from "./directive-name.ts";
  * about, and `hint`, what to write instead.
  */
 export type Parsed =
-  | { ok: true; text: string }
-  | { ok: false; error: string; about?: string; hint?: string };
+  { ok: true; text: string } | { ok: false; error: string; about?: string; hint?: string };
 
 /** One line CONFIG REWRITE puts into the file; unforced, only where the file names it already. */
 export type RewriteLine = { line: string; force: boolean };

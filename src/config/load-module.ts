@@ -62,7 +62,7 @@ export function readModuleLine([path, ...args]: readonly string[]): ModuleLine |
     return `${file} is not built in, and modules cannot be loaded; remove the line if you do not need it`;
   const settings: [DirectiveName, string][] = [];
   const isSearch = module.prefixes.includes("search-");
-  for (let i = 0; i < args.length; ) {
+  for (let i = 0; i < args.length;) {
     const argument = args[i++]!;
     const option = isSearch ? findSearchOption(argument) : undefined;
     const name = option?.directive.name ?? directiveOf(module, argument);

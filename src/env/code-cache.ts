@@ -96,7 +96,7 @@ function readPadded(path: string, before = "", after = ""): Buffer<ArrayBuffer> 
     const bytes = Buffer.from(new ArrayBuffer(length, { maxByteLength: length }), 0, length);
     bytes.write(before);
     bytes.write(after, end);
-    for (let at = before.length; at < end; ) {
+    for (let at = before.length; at < end;) {
       const count = readSync(file, bytes, at, end - at, null);
       if (count === 0) throw new Error(`${path} has changed while it was read`);
       at += count;

@@ -112,7 +112,7 @@ export function dialOf(values: readonly unknown[]): Pick<Dial, "options" | "real
   // TLS over a socket that is already connected.
   if (given?.socket) return null;
   let realm: object | null = null;
-  for (let from = given; from && (from = Object.getPrototypeOf(from)); ) realm = from;
+  for (let from = given; from && (from = Object.getPrototypeOf(from));) realm = from;
   if (given !== undefined && given === first) return { options: given, realm };
   const isPath = typeof first === "string" && !(Number(first) >= 0);
   const host = typeof second === "string" ? second : undefined;

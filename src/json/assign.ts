@@ -113,7 +113,7 @@ export function merge(
     return assign(doc, targets, patch, budget);
   return orReason(() => {
     let result = doc;
-    for (let left = targets.matches; left.length > 0; ) {
+    for (let left = targets.matches; left.length > 0;) {
       const outer: number[] = [];
       const inner: number[] = [];
       let end = 0;

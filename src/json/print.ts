@@ -55,7 +55,7 @@ function eachBreak(
   { newline, space }: Layout,
   visit: (at: number, text: string, indents: number) => void,
 ): void {
-  for (let i = start, depth = 0; i < end; ) {
+  for (let i = start, depth = 0; i < end;) {
     const byte = source[i++]!;
     if (byte === QUOTE) i = stringEnd(source, i - 1);
     else if (byte === COLON) visit(i, space, 0);

@@ -65,7 +65,7 @@ export function valueEnd({ source, start, end }: ByteRange, at: number): number 
     while (source[i] !== COMMA && !closes(source[i]!)) i++;
     return i;
   }
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     const byte = source[i++]!;
     if (byte === QUOTE) i = stringEnd(source, i - 1);
     else if (opens(byte)) depth++;
@@ -152,7 +152,7 @@ export function elementAt(doc: ByteRange, array: number, index: number): number 
 export function memberAt(doc: ByteRange, object: number, quoted: string): number {
   const { source } = doc;
   if (source[object] !== OPEN_OBJECT || closes(source[object + 1]!)) return NONE;
-  for (let at = object; !closes(source[at]!); ) {
+  for (let at = object; !closes(source[at]!);) {
     at++;
     let same = 0;
     while (same < quoted.length && source[at + same] === quoted.charCodeAt(same)) same++;
@@ -183,7 +183,7 @@ export function membersAt(doc: ByteRange, object: number): Map<string, number> {
 /** Levels of arrays and objects. */
 export function depthOf({ source, start, end }: ByteRange): number {
   let deepest = 0;
-  for (let i = start, depth = 0; i < end; ) {
+  for (let i = start, depth = 0; i < end;) {
     const byte = source[i++]!;
     if (byte === QUOTE) i = stringEnd(source, i - 1);
     else if (opens(byte)) deepest = Math.max(deepest, ++depth);

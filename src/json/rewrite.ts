@@ -76,7 +76,7 @@ export function checkDepth(doc: ByteRange | null, added: ByteRange): void {
 export function relocate(from: ByteRange, at: number, to: ByteRange, budget: WorkBudget): number {
   if (from === to) return at;
   let twin = to.start;
-  for (let parent = from.start; parent !== at && twin !== NONE; ) {
+  for (let parent = from.start; parent !== at && twin !== NONE;) {
     if (from.source[parent] !== to.source[twin]) return NONE;
     budget.spend(valueEnd(from, parent) - parent + valueEnd(to, twin) - twin);
     let child = firstChild(from, parent);

@@ -184,7 +184,7 @@ class Normalizer {
 
   #string(): void {
     const { source, end } = this.#input;
-    for (let i = this.#at + 1; i < end; ) {
+    for (let i = this.#at + 1; i < end;) {
       const byte = source[i]!;
       if (byte === QUOTE) {
         this.#at = i + 1;

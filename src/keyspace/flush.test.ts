@@ -49,7 +49,7 @@ test("a flush frees nothing itself, and slices free everything", () => {
   assert.equal(unitsUsed(t), before);
   assert.equal(t.heap.control[H_GARBAGE_COUNT], 5001);
   // 5001 records and their block of roots.
-  for (let left = 5002; left > 0; ) {
+  for (let left = 5002; left > 0;) {
     const freed = freeGarbageSlice(t.store, freeLocks(t.store), 100);
     assert.equal(freed, Math.min(left, 100));
     left -= freed;
@@ -195,7 +195,7 @@ test("a locked shard is passed over, and its slots are freed later", () => {
     },
   };
   let freed = 0;
-  for (let n = freeGarbageSlice(t.store, locks, 500); n > 0; ) {
+  for (let n = freeGarbageSlice(t.store, locks, 500); n > 0;) {
     freed += n;
     n = freeGarbageSlice(t.store, locks, 500);
   }

@@ -6,7 +6,7 @@ import { TableModel } from "./test-table-model.ts";
 
 function keysOf(table: LuaTable): LuaValue[] {
   const keys: LuaValue[] = [];
-  for (let place = table.nextPlace(-1); place >= 0; ) {
+  for (let place = table.nextPlace(-1); place >= 0;) {
     const key = table.keyAt(place);
     keys.push(key);
     assert.equal(table.valueAt(place), table.get(key));

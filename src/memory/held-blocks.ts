@@ -44,7 +44,7 @@ export class HeldBlocks {
     const { i32, u8 } = this.heap.pool;
     const chunk = u8.indexOf(source);
     const last = Math.floor(at / PAGE_BYTES);
-    for (let page = last - (last % LARGE_PAGE_STEP); chunk >= 0 && page > 0; ) {
+    for (let page = last - (last % LARGE_PAGE_STEP); chunk >= 0 && page > 0;) {
       const row = pageRow(page);
       if (i32[chunk]![row + P_KIND] === KIND_LARGE) {
         const contains = page + i32[chunk]![row + P_USED]! > last;

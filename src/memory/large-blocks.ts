@@ -168,7 +168,7 @@ export class LargeBlocks {
       const m = this.pool.i32[chunk]!;
       const bits = BITMAPS_AT + chunk * BITMAP_WORDS;
       let page = control[row + CHUNK_FIRST_SPAN]! * PAGES_PER_SPAN;
-      for (const end = page + control[row + CHUNK_SPANS]! * PAGES_PER_SPAN; page < end; ) {
+      for (const end = page + control[row + CHUNK_SPANS]! * PAGES_PER_SPAN; page < end;) {
         const span = Math.floor(page / PAGES_PER_SPAN);
         const isFree = (control[bits + (span >>> 5)]! & (1 << (span & 31))) !== 0;
         const isLarge = !isFree && m[pageRow(page) + P_KIND] === KIND_LARGE;

@@ -346,7 +346,7 @@ export class ChunkPool {
   discard(limit: number): number {
     const { discardPages } = this.host;
     let done = 0;
-    for (let chunk = CHUNKS_MAX - 1; discardPages !== undefined && chunk >= 0 && done < limit; ) {
+    for (let chunk = CHUNKS_MAX - 1; discardPages !== undefined && chunk >= 0 && done < limit;) {
       const wanted = Math.min(limit - done, DISCARDED_PER_LOCK);
       this.lock();
       this.sync();

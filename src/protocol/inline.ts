@@ -76,7 +76,7 @@ function copyUnescaped(
   target: number,
 ): number {
   let to = target;
-  for (let at = from; at < close; ) {
+  for (let at = from; at < close;) {
     const length = escapeLength(buffer, at, close, quote);
     const last = buffer[at + length - 1]!;
     if (length === 4) buffer[to++] = hexDigit(buffer[at + 2]!) * 16 + hexDigit(last);

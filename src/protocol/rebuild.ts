@@ -265,7 +265,7 @@ export class Rebuilder {
   private *elements(name: string, width: number, read: typeof readMember): Parsing {
     const { piece } = this;
     let inPiece = 0;
-    for (let left = yield* this.read(count); left > 0; ) {
+    for (let left = yield* this.read(count); left > 0;) {
       const before = piece.length;
       read(this.next, piece);
       if (!this.took()) {

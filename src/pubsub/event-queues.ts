@@ -155,7 +155,7 @@ export class EventQueues {
     const queue = thread * this.queueWords;
     const start = 4 * queue + BUFFER_AT;
     read(this.u8.slice(start, start + i32[queue + BUFFER_USED]!), thread, into);
-    for (let block = i32[queue + FIRST_BLOCK]!; block !== 0; ) {
+    for (let block = i32[queue + FIRST_BLOCK]!; block !== 0;) {
       const first = bigStart(block) + BLOCK_HEADER_BYTES;
       read(heap.u8[block >>> CHUNK_SHIFT]!.slice(first, this.endOf(block)), thread, into);
       const next = this.wordsOf(block)[bigStart(block) >> 2]!;

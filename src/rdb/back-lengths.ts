@@ -39,7 +39,7 @@ export function isDisputedEntry(pack: Uint8Array, at: number): boolean {
 export function withBackLengths(pack: Uint8Array, isPadded: boolean): Uint8Array {
   if (pack.length < DISPUTED_BYTES_MIN) return pack;
   const places: number[] = [];
-  for (let at = LISTPACK_HEADER_BYTES; at < pack.length && pack[at] !== LISTPACK_END; ) {
+  for (let at = LISTPACK_HEADER_BYTES; at < pack.length && pack[at] !== LISTPACK_END;) {
     const size = sizeAt(pack, at);
     at += size;
     if (DISPUTED_SIZES.includes(size) && at < pack.length) {

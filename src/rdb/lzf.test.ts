@@ -41,7 +41,7 @@ function someText(random: Random, length: number): Uint8Array {
   );
   const noise = random.pick([0, 0.05, 0.5, 1]);
   const text = new Uint8Array(length);
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const word = random.chance(noise) ? random.bytes(4) : random.pick(words);
     for (const byte of word) if (at < length) text[at++] = byte;
   }

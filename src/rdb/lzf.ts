@@ -154,7 +154,7 @@ export function lzfItemsEnd(from: Uint8Array, start: number, end: number): numbe
  */
 export function lzfLength(from: Uint8Array, start: number, end: number, before = 0): number {
   let length = before;
-  for (let at = start | 0; at < end; ) {
+  for (let at = start | 0; at < end;) {
     const control = from[at++]!;
     if (control < LITERALS_MAX) {
       at += control + 1;
@@ -183,7 +183,7 @@ export function lzfDecompress(
   at: number,
 ): number {
   let out = at | 0;
-  for (let i = start | 0; i < end; ) {
+  for (let i = start | 0; i < end;) {
     const control = from.getUint8(i++);
     if (control < LITERALS_MAX) {
       copyWords(to, out, from, i, control + 1);

@@ -17,7 +17,7 @@ class SlowReceiver implements Receiver {
   }
 
   write(most: number): void {
-    for (let left = most; left > 0 && this.queue.length > 0; ) {
+    for (let left = most; left > 0 && this.queue.length > 0;) {
       const first = this.queue.shift()!;
       const part = first.subarray(0, left);
       if (part.length < first.length) this.queue.unshift(first.subarray(part.length));

@@ -64,7 +64,7 @@ export class SnapshotReceiver {
   private keep(piece: Uint8Array): void {
     const { spares, waiting } = this;
     this.waitingBytes += piece.length;
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       if ((waiting.at(-1)?.length ?? BLOCK_BYTES) === BLOCK_BYTES)
         waiting.push({ bytes: spares.pop() ?? new Uint8Array(BLOCK_BYTES), length: 0 });
       const block = waiting.at(-1)!;

@@ -28,7 +28,7 @@ export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: 
     const db = store.databases[index]!;
     const stop = Math.min(store.firstSlot(store.shardOf(slot) + 1), end);
     if (!db.tables.attach()) slot = SLOTS;
-    for (let met = 0; slot < stop && met < KEYS_PER_LOCK; ) {
+    for (let met = 0; slot < stop && met < KEYS_PER_LOCK;) {
       const found: number[] = [];
       const root = choice.hasSlot(slot) ? db.tables.rootOf(slot) : 0;
       hash = scanTable(store.table, root, hash, KEYS_PER_LOCK, (p) => found.push(p));

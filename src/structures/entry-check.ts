@@ -52,7 +52,7 @@ function soundEnd(u8: Uint8Array, at: number, end: number): number {
 
 /** True if the entries, already validated by `countEntries`, use this server's encoding. */
 export function areCanonical(u8: Uint8Array, start: number, end: number): boolean {
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const next = entryEnd(u8, at);
     if (isIntegerEntry(u8, at)) {
       entryInteger(u8, at);

@@ -342,7 +342,7 @@ export class Entry {
    */
   find(u8: Uint8Array, view: DataView, from: number, end: number, stride: number): number {
     const first = this.bytes[0]!;
-    for (let at = from; at < end; ) {
+    for (let at = from; at < end;) {
       let byte = u8[at]!;
       if (byte === first && this.equals(u8, view, at)) return at;
       for (let n = stride; ; byte = u8[at]!) {

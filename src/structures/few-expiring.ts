@@ -51,7 +51,7 @@ export function findExpiring(segments: Segments, marks: ExpiryMarks, segment: nu
 
 function readAll(segments: Segments, marks: ExpiryMarks, segment: number, wanted: number): void {
   let place = -1;
-  for (let found = 0; found < wanted; ) {
+  for (let found = 0; found < wanted;) {
     place = segments.place(segment, place + 1);
     assert(place >= 0, "a segment has fewer expiring records than it counts");
     const p = segments.recordAt(segment, place);

@@ -10,7 +10,7 @@ test("an unordered scan visits each record once, within the range that it report
     const model = filledTable(1500, () => NO_EXPIRY, hash);
     for (const bytes of [1, 1000, 1 << 20]) {
       const keys: string[] = [];
-      for (let from = 0; from < HASH_END; ) {
+      for (let from = 0; from < HASH_END;) {
         const met: number[] = [];
         const next = scanUnordered(model.table, model.root, from, bytes, (p) => met.push(p));
         assert.ok(next > from);

@@ -11,7 +11,7 @@ test("a page has the records and the cursor of an ordered scan", () => {
     for (const hash of [(h: number) => h, (h: number) => h & 0x3fffff, () => 99]) {
       for (const size of [1, 16, 17, 61, 1500]) {
         const { root, table } = filledTable(size, () => NO_EXPIRY, hash);
-        for (let from = random.pick([0, 0, random.below(1 << 30)]); from < HASH_END; ) {
+        for (let from = random.pick([0, 0, random.below(1 << 30)]); from < HASH_END;) {
           const count = random.pick([1, 10, size, 100]);
           const [ours, ordered] = [scanPage, scanTable].map((scan) => {
             const records: number[] = [];

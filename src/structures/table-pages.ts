@@ -20,7 +20,7 @@ export function scanPage(
   const { segments } = table;
   const { hashes, records } = segments;
   let next = from;
-  for (let left = count; left > 0 && next < HASH_END; ) {
+  for (let left = count; left > 0 && next < HASH_END;) {
     const segment = segmentOf(segments.heap.i32, root, next | 0);
     const header = segments.headOf(segment);
     if ((header & OVERFLOW) !== 0) return scanTable(table, root, next, left, visit);
@@ -64,6 +64,6 @@ function pageEnd(
   }
   if (found <= WHOLE_MAX) return first + span;
   let parts = 0;
-  for (let left = count; left > 0 && parts < SCAN_PARTS; ) left -= partCounts[parts++]!;
+  for (let left = count; left > 0 && parts < SCAN_PARTS;) left -= partCounts[parts++]!;
   return first + parts * step;
 }

@@ -41,7 +41,7 @@ export function probeUnlocked(
   const tag = tagOf(hash);
   const four = Math.imul(tag, ONES);
   let k = isDense ? 0 : homeOf(hash, capacity);
-  for (let left = isDense ? head & COUNT_MASK : capacity; left > 0; ) {
+  for (let left = isDense ? head & COUNT_MASK : capacity; left > 0;) {
     // Skip four tags at once if none of them matches or is EMPTY.
     const word = (k & 3) === 0 && k + 4 < capacity ? cells[tags + (k >> 2)]! | 0 : 0;
     if (!hasZeroByte(word) && !hasZeroByte(word ^ four)) {

@@ -235,7 +235,7 @@ export class Cluster extends TrafficMethods implements TestCluster {
     if (stage === "importing") return;
     await source.send([["CLUSTER", "SETSLOT", slot, "MIGRATING", to.id]]);
     if (stage === "migrating") return;
-    for (let keys = [toBinary(key)]; keys.length > 0; ) {
+    for (let keys = [toBinary(key)]; keys.length > 0;) {
       const values = await source.send([
         [...migrate, ...keys],
         ["CLUSTER", "GETKEYSINSLOT", slot, 1000],

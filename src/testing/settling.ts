@@ -11,7 +11,7 @@ const GIVE_UP_MS = 90_000;
 
 /** Lets time pass until `obstacle` finds none. Throws with the last one if that never happens. */
 export async function until(site: Site, obstacle: () => Promise<string | null>): Promise<void> {
-  for (let passedMs = 0; ; ) {
+  for (let passedMs = 0; ;) {
     const reason = await obstacle().catch((error: StoreError) => {
       if (error.code !== "LOADING") throw error;
       return error.message;

@@ -124,7 +124,7 @@ class FullServer {
 
   private async grow(add: string, bytes: number): Promise<void> {
     const script = `for i = ARGV[1] + 1, ARGV[1] + ARGV[2] do redis.call(${add}) end`;
-    for (let done = 0, count = 1, used = await this.used(); used < bytes; ) {
+    for (let done = 0, count = 1, used = await this.used(); used < bytes;) {
       await this.must("EVAL", script, 0, done, count);
       done += count;
       const before = used;
@@ -231,7 +231,7 @@ for (const dataset of DATASETS.filter(({ title }) => isLong || title === "a Bloo
       // A command gets only a few costly calls, and a few that remove the data, which costs a load.
       // After its first costly call, those with the most options go first.
       const loadsMax = server.loads + (command.isBounded ? 1 : 2);
-      for (let costly = 0; derived.length > 0 && costly < 3 && server.loads < loadsMax; ) {
+      for (let costly = 0; derived.length > 0 && costly < 3 && server.loads < loadsMax;) {
         const outcome = await run(costly === 0 ? derived.shift()! : derived.pop()!);
         if (COSTLY.test(outcome)) costly++;
         outcomes.push(outcome);

@@ -221,7 +221,7 @@ test("values of many sizes reach maxmemory, with room for a snapshot", async (t)
   const script = `for n = 1, 1000 do
     redis.call('SETRANGE', ARGV[1] .. ':' .. n, math.floor(40 * 1.007 ^ n), 'x')
   end`;
-  for (let n = 0; (await outcomeOf(client.call("EVAL", script, 0, n))) === "$-1"; ) n++;
+  for (let n = 0; (await outcomeOf(client.call("EVAL", script, 0, n))) === "$-1";) n++;
   const info = (await succeed(client, "INFO", "memory")).toString();
   assert.ok(Number(/used_memory:(\d+)/.exec(info)![1]) >= maxmemory, info);
   assert.ok(Number(/allocator_frag_bytes:(\d+)/.exec(info)![1]) < 25 << 20, info);

@@ -54,7 +54,7 @@ class Replies {
   }
 
   push(chunk: Buffer): void {
-    for (let at = 0; at < chunk.length; ) {
+    for (let at = 0; at < chunk.length;) {
       const lineEnd = this.skipped > 0 ? -1 : chunk.indexOf(10, at);
       const end = Math.min(
         this.skipped > 0 ? at + this.skipped : lineEnd + 1 || Infinity,

@@ -70,7 +70,7 @@ describe("bad input", needs("redis-8"), () => {
     // Just before V8 shrinks its heaps, the process is 16 MiB larger for about a second. The load
     // continues past such a peak, which only makes a leak larger.
     let grown = Number.POSITIVE_INFINITY;
-    for (let sent = 0; grown >= FLAT_BYTES && sent < REQUESTS + EXTRA_REQUESTS; ) {
+    for (let sent = 0; grown >= FLAT_BYTES && sent < REQUESTS + EXTRA_REQUESTS;) {
       const { bytes, requests } = makeConversation(random);
       sent += requests;
       await assertSame(bytes, seedText(seed));

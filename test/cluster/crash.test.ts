@@ -114,7 +114,7 @@ test("in a takeover the clients of both nodes are served or redirected", NEEDS, 
   const replies = new Set<string>();
   const writeUntil = async (node: Server, last: string): Promise<void> => {
     const client = await node.connect();
-    for (let reply = ""; reply !== last; ) {
+    for (let reply = ""; reply !== last;) {
       for (const { raw } of await client.pipeline(writes)) {
         reply = String(raw).split(/\s/)[0]!;
         replies.add(reply);

@@ -196,7 +196,7 @@ test("every message that leaving nodes acknowledge is heard", needsOurs(), async
   const publish = async (node: Server): Promise<string[]> => {
     await (await node.connect()).call("SUBSCRIBE", "other");
     const client = await node.connect();
-    for (const acknowledged: string[] = []; ; ) {
+    for (const acknowledged: string[] = []; ;) {
       const message = `${node.port}:${acknowledged.length}`;
       const { reply } = await client.call("PUBLISH", "news", message);
       if (reply.mark === ":") acknowledged.push(message);

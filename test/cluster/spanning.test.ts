@@ -60,7 +60,7 @@ test("a primary that is killed causes errors, and never a short answer", needsOu
   let answers = 0;
   const query = async (n: number): Promise<void> => {
     const client = await nodes[n % 2]!.connect();
-    for (let errors = 0; errors < 20; ) {
+    for (let errors = 0; errors < 20;) {
       const reply = await said(client, n < 6 ? COUNT : group);
       if (reply.startsWith(named)) errors++;
       else assert.equal(reply, n < 6 ? ALL : `*[:1 *[$"n" $"${DOCUMENTS}"]]`);

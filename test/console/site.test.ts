@@ -138,7 +138,7 @@ test("keys and values of every type come page by page", async (t) => {
   assert.equal(keys.length, 6);
   for (const { node, id, name } of keys) {
     const rows: string[] = [];
-    for (let cursor: string | null = "0"; cursor !== null; ) {
+    for (let cursor: string | null = "0"; cursor !== null;) {
       const page: Api["value"][1] = await post("value", { node, id, cursor });
       assert.ok(page.rows.length < 700, name);
       rows.push(...page.rows.map(String));

@@ -143,7 +143,7 @@ export async function shrink(
     return `not reproduced on one connection; the last commands were\n    ${tail}`;
   }
   let runs = 0;
-  for (let size = Math.ceil(current.length / 2); size >= 1 && runs < SHRINK_RUNS; ) {
+  for (let size = Math.ceil(current.length / 2); size >= 1 && runs < SHRINK_RUNS;) {
     let removed = false;
     for (let at = 0; at < current.length && runs < SHRINK_RUNS; runs++) {
       const shorter = [...current.slice(0, at), ...current.slice(at + size)];

@@ -165,7 +165,7 @@ test("CLUSTERSCAN finds every key of a cluster once, by following redirections",
   for (const client of clients) await client.pipeline(keys.map((key) => ["SET", key, 1]));
   const scan = async (...options: string[]): Promise<string[]> => {
     const found: string[] = [];
-    for (let cursor = "0", at = 0; ; ) {
+    for (let cursor = "0", at = 0; ;) {
       const { reply } = await clients[at]!.call("CLUSTERSCAN", cursor, ...options);
       if (show(reply).startsWith("-MOVED")) {
         at = 1 - at;

@@ -42,7 +42,7 @@ async function runBlock(block: Block, all: readonly Block[], shop: Workshop): Pr
     return;
   } else if (language === "sh" || language === "js" || language === "ts") {
     outcome = await shop.run(block);
-    for (const endMs = Date.now() + SOON_MS; block.isSoon && Date.now() < endMs; ) {
+    for (const endMs = Date.now() + SOON_MS; block.isSoon && Date.now() < endMs;) {
       if (outcome.code === 0 && mismatch(output ?? "…\n", outcome.printed) === null) break;
       await delay(500);
       outcome = await shop.run(block);

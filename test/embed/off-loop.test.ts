@@ -85,7 +85,7 @@ test("a transaction stays one while acknowledgements are read within it", async 
   store.set("n", "0");
   assert.equal(await store.callAsync("WAIT", 1, 0), 1);
   const acknowledged = new Set<string>();
-  for (const endMs = Date.now() + LIMIT_MS; acknowledged.size < 4; ) {
+  for (const endMs = Date.now() + LIMIT_MS; acknowledged.size < 4;) {
     assert.ok(Date.now() < endMs, "no acknowledgement is read");
     const multi = store.watch("watched").multi();
     store.incr("watched");

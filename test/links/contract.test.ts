@@ -59,7 +59,7 @@ class Writer {
   }
 
   flood(): void {
-    for (const end = this.bytes + FLOOD_BYTES; this.bytes < end; ) this.write();
+    for (const end = this.bytes + FLOOD_BYTES; this.bytes < end;) this.write();
   }
 
   assertHeard(data: Buffer): void {
@@ -72,7 +72,7 @@ class Writer {
 function readDirectly(link: Link, bytes: number): Buffer {
   const chunks: Buffer[] = [];
   const into = new Uint8Array(1000);
-  for (let got = 0, limit = Date.now() + 10_000; got < bytes && Date.now() < limit; ) {
+  for (let got = 0, limit = Date.now() + 10_000; got < bytes && Date.now() < limit;) {
     const length = link.readNow!(into);
     if (length < 0) break;
     if (length > 0) chunks.push(Buffer.from(into.subarray(0, length)));
@@ -236,7 +236,7 @@ for (const kind of KINDS) {
     test("`deliverNow` gives the handler what has arrived", async (t) => {
       const { link, peer, seen } = await openPair(t, kind);
       peer.write("now");
-      for (const limit = Date.now() + 10_000; seen.bytes < 3 && Date.now() < limit; )
+      for (const limit = Date.now() + 10_000; seen.bytes < 3 && Date.now() < limit;)
         link.deliverNow!();
       assert.equal(String(seen.data), "now");
     });

@@ -37,7 +37,7 @@ async function visit(port: number, key: string, random: Random, noise: Buffer): 
   replies.push(Buffer.from(":1\r\n"));
   const [sent, wanted] = [Buffer.concat(requests), Buffer.concat(replies)];
   const leavesAt = random.chance(0.3) ? random.below(wanted.length) : wanted.length;
-  for (let at = 0; at < sent.length; ) {
+  for (let at = 0; at < sent.length;) {
     const end = at + random.pick([7, 1000, 100_000, sent.length, sent.length]);
     socket.write(sent.subarray(at, end));
     at = end;

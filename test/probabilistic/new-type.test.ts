@@ -82,7 +82,7 @@ function storeWith(types = [TOY, ...VALUE_TYPES]): TestStore {
 function load({ store }: TestStore, file: Uint8Array): string {
   const about = { auxField: () => {}, library: () => null, indexes: () => null };
   const loader = new RdbLoader(store, { ...about, databases: store.databases });
-  for (let [start, end] = [0, 0]; end < file.length && loader.problem === ""; ) {
+  for (let [start, end] = [0, 0]; end < file.length && loader.problem === "";) {
     end = Math.min(end + (end < 100 ? 1 : 997), file.length);
     start = loader.take(file, new DataView(file.buffer), start, end);
   }

@@ -38,7 +38,7 @@ function setFilesMax(server: Server, soft: number, hard: number): void {
 async function useUpDescriptors(server: Server, refusals: number): Promise<RespClient[]> {
   setFilesMax(server, readdirSync(`/proc/${server.pid}/fd`).length + 10, 20_000);
   const clients: RespClient[] = [];
-  for (let refused = 0; refused < refusals; ) {
+  for (let refused = 0; refused < refusals;) {
     const client = await tryConnect(server);
     if (client === null) {
       refused++;

@@ -66,7 +66,7 @@ async function sendAll(client: RespClient, requests: readonly Request[]): Promis
   const replies = await client.pipeline(
     [...requests, ["ECHO", END]].map((words) => words.map((w) => Buffer.from(`${w}`, "latin1"))),
   );
-  for (let last = replies.at(-1)!; !last.raw.includes(END); ) last = await client.next();
+  for (let last = replies.at(-1)!; !last.raw.includes(END);) last = await client.next();
 }
 
 test(

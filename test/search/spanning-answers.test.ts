@@ -204,7 +204,7 @@ test("three primaries answer as one server, also while slots move", needsOurs(),
       );
       limited!.push(...keysOf(await ask(`FT.AGGREGATE h * LOAD 1 @__key LIMIT ${offset} 25`)));
     }
-    for (let line = "FT.AGGREGATE h * LOAD 1 @__key WITHCURSOR COUNT 25"; line !== ""; ) {
+    for (let line = "FT.AGGREGATE h * LOAD 1 @__key WITHCURSOR COUNT 25"; line !== "";) {
       const [rows, id] = await ask(line);
       read!.push(...keysOf(rows));
       line = Number(id) === 0 ? "" : `FT.CURSOR READ h ${id}`;

@@ -78,8 +78,7 @@ for (const [title, { directives, open, snapshots }] of Object.entries(TRANSFERS)
         const taken = new Snapshots(scene, open(scene));
         try {
           scene.walk.control(() => {
-            for (let left = snapshots; left > 0; )
-              if (taken.take(scene.random.chance(0.25))) left--;
+            for (let left = snapshots; left > 0;) if (taken.take(scene.random.chance(0.25))) left--;
           });
         } catch (error) {
           throw report(scene, seed, error as Error);

@@ -62,7 +62,7 @@ export function parseExposition(text: string, openMetrics: boolean): Map<string,
 
 function parseLabels(text: string, line: string): Record<string, string> {
   const labels: Record<string, string> = {};
-  for (let rest = text; rest !== ""; ) {
+  for (let rest = text; rest !== "";) {
     const found = LABEL.exec(rest);
     assert.ok(found !== null, `labels of ${line}`);
     const [whole, name = "", value = ""] = found;

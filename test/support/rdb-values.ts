@@ -75,7 +75,7 @@ export function assertSavedInSteps(
   const type = db.typeOf(p);
   const writer = new RdbWriter();
   const pieces: Buffer[] = [];
-  for (let at = 0; at !== SAVED; ) {
+  for (let at = 0; at !== SAVED;) {
     at = type.save!(db, p, writer, at);
     pieces.push(Buffer.from(writer.bytes.subarray(0, writer.length)));
     writer.drain();

@@ -113,7 +113,7 @@ test("a client that was killed takes nothing", async (t) => {
 test("WATCH loses no increment", async (t) => {
   const clients = await connections(t, 4);
   const counting = clients.map(async (redis) => {
-    for (let done = 0; done < 100; ) {
+    for (let done = 0; done < 100;) {
       const [, value] = await Promise.all([redis.watch("n"), redis.get("n")]);
       if (
         (await redis

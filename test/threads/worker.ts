@@ -255,7 +255,7 @@ class Worker {
     this.#meet(STARTED);
     if (this.#start.isBroken) ignoreLocks();
     const run = newRun();
-    for (let done = 0; done < calls; ) done += this.#turn(run);
+    for (let done = 0; done < calls;) done += this.#turn(run);
     while (this.#clients.some(({ waiting }) => waiting.length > 0)) this.#listen();
     Atomics.add(stages, DONE, 1);
     while (Atomics.load(stages, DONE) < shared.threads) this.#listen();

@@ -89,7 +89,7 @@ test("rebalance --by calls spreads the slots that were called since RESETSTAT", 
   store!.call("CONFIG", "SET", "slowlog-log-slower-than", 0);
   const keys = keysIn(7100, 7199, 200);
   // Calls count by their time. If the machine holds one up, its slot outweighs all the others.
-  for (let usec = [1]; Math.max(...usec) > sum(usec, Number) / 2; ) {
+  for (let usec = [1]; Math.max(...usec) > sum(usec, Number) / 2;) {
     for (const key of keys) store!.get(key);
     const stats = store!.call("CLUSTER", "SLOT-STATS", "SLOTSRANGE", 7100, 7199);
     usec = (stats as [number, Map<string, number>][]).map(([, slot]) => slot.get("cpu-usec")!);

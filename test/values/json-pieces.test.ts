@@ -35,7 +35,7 @@ function documentOfSize(random: Random, bytes: number): string {
     b: {} as Record<string, unknown>,
     c: randomValue(random, bytes / 8),
   };
-  for (let size = JSON.stringify(parts).length; size < bytes - 900; ) {
+  for (let size = JSON.stringify(parts).length; size < bytes - 900;) {
     const value = randomValue(random, random.pick([5, 5, 60, 500]));
     const name = `k${size}`;
     if (random.chance(0.5)) parts.a.push(value);

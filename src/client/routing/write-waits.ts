@@ -108,7 +108,7 @@ class Rounds {
 
   /** Calls `ended` as soon as no wait is left. */
   async run(ended: () => void): Promise<void> {
-    for (let sliceMs = SLICE_MS_MIN; this.#batches.size > 0; ) {
+    for (let sliceMs = SLICE_MS_MIN; this.#batches.size > 0;) {
       const batches = [...this.#batches];
       this.#next = null;
       const isMet = await this.#round(batches, sliceMs).catch((error: unknown) => {

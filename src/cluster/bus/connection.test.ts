@@ -66,7 +66,7 @@ test("messages come out whole, however they were cut", () => {
     }
     const bytes = Buffer.concat(stream);
     const chunk = new Uint8Array(65_536);
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const most = random.chance(0.3) ? 20 : random.chance(0.5) ? 3000 : chunk.length;
       const length = Math.min(1 + random.below(most), bytes.length - at);
       chunk.set(bytes.subarray(at, at + length));

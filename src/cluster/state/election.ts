@@ -51,14 +51,7 @@ const TIMEOUT_MS_MIN = 2000;
 
 /** Why a replica has not taken over yet. */
 export type Obstacle =
-  | "none"
-  | "old-data"
-  | "last-writes"
-  | "witnesses"
-  | "no-majority"
-  | "delay"
-  | "expired"
-  | "votes";
+  "none" | "old-data" | "last-writes" | "witnesses" | "no-majority" | "delay" | "expired" | "votes";
 
 const REMEDY = "Start the missing nodes, or give up their data with: zerohop cluster fix --force";
 const EXPLANATIONS: Partial<Record<Obstacle, string>> = {

@@ -36,13 +36,7 @@ const HEARTBEAT_SHARE = 0.25;
 const SILENT_MS = 1000;
 
 type Phase =
-  | "promising"
-  | "preparing"
-  | "beginning"
-  | "gathering"
-  | "settling"
-  | "serving"
-  | "over";
+  "promising" | "preparing" | "beginning" | "gathering" | "settling" | "serving" | "over";
 
 /** Any phase may also lead to "over". A term that `isOff` skips "beginning". */
 const NEXT_PHASE: Readonly<Record<Phase, Phase>> = {

@@ -36,7 +36,7 @@ import { endWritesOrReply } from "./write.ts";
 /** The elements in front of `end`, the last one first and 0 for a gap. It wraps around. */
 function* backFrom(store: StoreContext, head: number, end: Index): Generator<number, never> {
   const length = lengthOf(store, head);
-  for (let index = end; ; ) {
+  for (let index = end; ;) {
     index = plus(index === 0 ? length : index, -1);
     yield find(store, head, index);
   }

@@ -37,7 +37,7 @@ function operationsOrReply(
 ): FieldOperation[] | null {
   const operations: FieldOperation[] = [];
   let overflow: Overflow = "WRAP";
-  for (let i = 2; i < args.count; ) {
+  for (let i = 2; i < args.count;) {
     const more = args.count - i - 1;
     if (args.is(i, "OVERFLOW") && more >= 1) {
       const wanted = OVERFLOWS.find((name) => args.is(i + 1, name));

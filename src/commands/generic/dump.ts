@@ -71,7 +71,7 @@ function writePayload(db: Database, p: number, hasAppendix: boolean): void {
   writer.budget = db.store.budget;
   writer.keepsLinks = hasAppendix;
   writer.byte(rdbType);
-  for (let at = 0; at !== SAVED; ) at = type.save!(db, p, writer, at);
+  for (let at = 0; at !== SAVED;) at = type.save!(db, p, writer, at);
   if (hasAppendix) type.saveAppendix?.(db, p, writer);
   writer.footer(version);
 }

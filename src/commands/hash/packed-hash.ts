@@ -339,7 +339,7 @@ function expiresBefore(u8: Uint8Array, timeAt: number, ms: number): boolean {
 
 /** The first field from `from` on that does not expire before `ms`, or `end`. */
 function firstNotBefore(u8: Uint8Array, from: number, end: number, ms: number): number {
-  for (let at = from; at < end; ) {
+  for (let at = from; at < end;) {
     const timeAt = timeOfField(u8, at);
     if (!expiresBefore(u8, timeAt, ms)) return at;
     at = entryEnd(u8, timeAt);

@@ -253,7 +253,7 @@ function loadListpack(
   }
   const { heap } = db.store;
   let outcome = LOADED;
-  for (let at = start; at < end && outcome === LOADED; ) {
+  for (let at = start; at < end && outcome === LOADED;) {
     text.read(source, view, at);
     const hasName = takeText(heap, text, name);
     at = entryEnd(source, at);
@@ -282,7 +282,7 @@ function isUsableAsIs(db: Database, from: RdbReader, fields: number): boolean {
   if (fields > Math.min(hashEntries, SMALL_ELEMENTS_MAX)) return false;
   if (FIRST_ENTRY + end - start + TIME_BYTES_MAX > SMALL_BYTES_MAX) return false;
   if (!areCanonical(source, start, end)) return false;
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     const valueAt = entryEnd(source, at);
     const longest = Math.max(entryTextLength(source, at), entryTextLength(source, valueAt));
     name.copy(source, view, at);

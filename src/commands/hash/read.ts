@@ -23,7 +23,7 @@ function replyPacked(db: Database, p: number, parts: number, reply: Reply): void
   const start = db.valueAt(p);
   const end = start + db.valueLength(p);
   const isTimed = db.kindOf(p) === HASH_PACK_TIMED;
-  for (let at = start + FIRST_ENTRY; at < end; ) {
+  for (let at = start + FIRST_ENTRY; at < end;) {
     if ((parts & NAMES) !== 0) replyEntry(heap, u8, view, at, reply);
     at = entryEnd(u8, at);
     if ((parts & VALUES) !== 0) replyEntry(heap, u8, view, at, reply);

@@ -233,7 +233,7 @@ export function eachField(db: Database, p: number, visit: (field: number) => voi
     return;
   }
   const end = db.valueLength(p);
-  for (let at = FIRST_ENTRY; at < end; ) {
+  for (let at = FIRST_ENTRY; at < end;) {
     const field = packedPlace(db, p, at);
     visit(field);
     at = packedEnd(db, p, field);

@@ -194,7 +194,7 @@ function longZeros(count: number): number[] {
 /** Encodes `count` equal registers as runs. */
 export function runsOf(value: number, count: number): number[] {
   const bytes: number[] = [];
-  for (let left = count; left > 0; ) {
+  for (let left = count; left > 0;) {
     if (value === 0) {
       const some = Math.min(left, LONG_ZEROS_MAX);
       if (some > ZEROS_MAX) for (const byte of longZeros(some)) bytes.push(byte);

@@ -22,7 +22,7 @@ export const COUNT_NOT_POSITIVE = "ERR count should be greater than 0";
 function replyFromEnd(db: Database, p: number, count: number, reply: Reply): void {
   const { heap } = db.store;
   const length = listLength(db, p);
-  for (let done = 0; done < count; ) {
+  for (let done = 0; done < count;) {
     openRun(db, p, length - 1 - done);
     const { source, start, view } = run;
     for (let end = run.end; end > start && done < count; done++) {

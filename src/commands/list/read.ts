@@ -30,7 +30,7 @@ export function replyElements(
 ): void {
   const { heap } = db.store;
   const end = from + count;
-  for (let index = from; index < end; ) {
+  for (let index = from; index < end;) {
     let at = seek(db, p, index);
     const { source, view } = run;
     for (const last = Math.min(end, run.first + run.count); index < last; index++) {
@@ -82,7 +82,7 @@ function replyMatches(db: Database, args: Args, p: number, search: Search, reply
   let skipped = Math.abs(search.rank) - 1;
   let found = 0;
   want(args, 2);
-  for (let seen = 0; seen < limit; ) {
+  for (let seen = 0; seen < limit;) {
     openRun(db, p, isFromEnd ? length - 1 - seen : seen);
     const { source } = run;
     const last = Math.min(limit, seen + run.count);

@@ -107,7 +107,7 @@ export function removeEnd(
   count: number,
 ): number {
   let q = p;
-  for (let rest = count; rest > 0; ) {
+  for (let rest = count; rest > 0;) {
     openRun(db, q, isLeft ? 0 : listLength(db, q) - 1);
     const n = Math.min(rest, run.count);
     const at = positionInRun(isLeft ? n : run.count - n);

@@ -60,7 +60,7 @@ export const LIST_TYPE: ValueType = {
   },
   eachElement(db, p, from, to, visit) {
     const { heap } = db.store;
-    for (let index = from; index < to; ) {
+    for (let index = from; index < to;) {
       let at = seek(db, p, index);
       const { end, source, view } = run;
       for (; at < end && index < to; index++, at = entryEnd(source, at)) {
@@ -110,7 +110,7 @@ function copy(db: Database, from: number, shard: number): number {
   const before = heap.balance;
   const length = valueWord(heap, from, V_COUNT);
   let isDone = true;
-  for (let index = 0; isDone && index < length; ) {
+  for (let index = 0; isDone && index < length;) {
     openAt(db, from, index);
     const { block, count } = run;
     isDone = copyBlock(db, shard, head, index, block);

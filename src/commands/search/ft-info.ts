@@ -30,11 +30,7 @@ import {
 
 /** A number is an integer. */
 type InfoValue =
-  | string
-  | number
-  | Answer
-  | readonly InfoValue[]
-  | { readonly [name: string]: InfoValue };
+  string | number | Answer | readonly InfoValue[] | { readonly [name: string]: InfoValue };
 
 function replyValue(reply: Reply, value: InfoValue): void {
   if (typeof value === "string") reply.text(value);

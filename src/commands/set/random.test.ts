@@ -22,7 +22,7 @@ for (const [encoding, prefix, setEntries] of [
 
     function checkChances(draw: () => string[]): void {
       const counts = new Map(all.map((member) => [member, 0]));
-      for (let drawn = 0; drawn < DRAWS; ) {
+      for (let drawn = 0; drawn < DRAWS;) {
         t.call("SADD", "s", ...all);
         const members = draw();
         for (const member of members) counts.set(member, counts.get(member)! + 1);

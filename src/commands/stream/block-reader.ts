@@ -54,7 +54,7 @@ export function readBlock(heap: Heap, shard: number, id: StreamId, from: RdbRead
   if (count <= COUNTERS || (elements >= 0 && elements !== count)) return BAD_BLOCK;
   const first = entryEnd(source, entryEnd(source, start));
   let bytes = HEADER_BYTES;
-  for (let at = first; at < end; ) {
+  for (let at = first; at < end;) {
     const next = entryEnd(source, at);
     bytes += isLong(source, at) ? REFERENCE_BYTES : next - at;
     at = next;

@@ -132,7 +132,7 @@ test("a large stream is saved and loaded in steps", () => {
   const writer = new RdbWriter();
   const pieces: Buffer[] = [];
   const type = db.typeOf(p);
-  for (let at = 0; at !== SAVED; ) {
+  for (let at = 0; at !== SAVED;) {
     at = type.save!(db, p, writer, at);
     pieces.push(Buffer.from(writer.bytes.subarray(0, writer.length)));
     writer.drain();

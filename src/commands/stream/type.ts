@@ -81,7 +81,7 @@ export const STREAM_TYPE: ValueType = {
     if (head === 0) return 0;
     const before = heap.balance;
     let isDone = true;
-    for (let block = firstBlock(db, from); isDone && block !== 0; ) {
+    for (let block = firstBlock(db, from); isDone && block !== 0;) {
       const copy = duplicateBlock(heap, shard, block);
       isDone = copy !== 0 && linkLast(db, shard, head, copy);
       if (!isDone && copy !== 0) freeBlock(heap, shard, copy);

@@ -184,7 +184,7 @@ export class Series implements ChunkOwner, Settings {
   /** The number of chunks whose FIRST_TIME or LAST_TIME is before `time`. */
   #chunksBefore(field: number, time: number): number {
     let low = 0;
-    for (let high = this.chunkCount; low < high; ) {
+    for (let high = this.chunkCount; low < high;) {
       const middle = (low + high) >>> 1;
       if (doubleIn(this.heap, this.chunkAt(middle), field) < time) low = middle + 1;
       else high = middle;

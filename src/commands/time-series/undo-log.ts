@@ -82,7 +82,7 @@ export class UndoLog {
   rollBack(): void {
     const { heap } = this.#db.store;
     const [blocks, log] = [this.#blocks, this.#words];
-    for (let at = this.#wordCount; at > 0; ) {
+    for (let at = this.#wordCount; at > 0;) {
       const [block, first, count] = [log[at - 3]!, log[at - 2]!, log[at - 1]!];
       at -= 3 + count;
       wordsOf(heap, block).set(log.subarray(at, at + count), headAt(block) + first);

@@ -31,7 +31,7 @@ export function BulkDelete({
   const startCount = async (): Promise<void> => {
     const own = ++run.current;
     try {
-      for (let keys = 0, cursor: string | null = "0"; cursor !== null && own === run.current; ) {
+      for (let keys = 0, cursor: string | null = "0"; cursor !== null && own === run.current;) {
         const page: { count: number; next: string | null } = await post("count", {
           ...filter,
           cursor,

@@ -243,7 +243,7 @@ export class StoreNode {
     const { handle } = this;
     this.aside(() => {
       let idleMs = 0;
-      for (let lastMs = systemWaiting.now(); !isDone() && idleMs <= PATIENCE_MS; ) {
+      for (let lastMs = systemWaiting.now(); !isDone() && idleMs <= PATIENCE_MS;) {
         handle.attend();
         const isBusy = this.turn();
         if (!isBusy && !isDone()) pause();

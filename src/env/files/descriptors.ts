@@ -48,7 +48,7 @@ export const systemDescriptors: Descriptors = {
   },
   append(file, source, start, end) {
     try {
-      for (let at = start; at < end; ) at += writeSync(file, source, at, end - at);
+      for (let at = start; at < end;) at += writeSync(file, source, at, end - at);
       return null;
     } catch (error) {
       return errorText(error);

@@ -99,7 +99,7 @@ function question(prompt: string, isSecret: boolean): Promise<string> {
 function writeFile(path: string, position: number, bytes: Uint8Array): void {
   const file = openSync(path, position === 0 ? "wx" : "r+", 0o600);
   try {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       at += writeSync(file, bytes, at, bytes.length - at, position + at);
     }
     fsyncSync(file);

@@ -56,7 +56,7 @@ export function holdTurboFan(isOn: boolean): void {
   // Node 20 lacks the flag.
   if (Number.parseInt(process.versions.node, 10) < 22) return;
   // Another thread may change the word meanwhile, and set its flag before this one does.
-  for (let set = -1; set !== Atomics.load(turboFanHeld, 0); ) {
+  for (let set = -1; set !== Atomics.load(turboFanHeld, 0);) {
     set = Atomics.load(turboFanHeld, 0);
     setFlagsFromString(set === 1 ? "--battery-saver-mode" : "--no-battery-saver-mode");
   }

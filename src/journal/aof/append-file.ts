@@ -280,7 +280,7 @@ export class AppendFile implements LogReader {
     if ((log.asideAt(offset)?.start ?? end) >= end) return bytes;
     const kept = new Uint8Array(bytes.length);
     let length = 0;
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const aside = log.asideAt(at) ?? { start: end, end };
       const part = bytes.subarray(at - offset, Math.max(aside.start, at) - offset);
       kept.set(part, length);

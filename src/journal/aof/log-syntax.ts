@@ -34,7 +34,7 @@ export class LogSyntax {
 
   /** Returns the index after the next command or annotation, the index of a bad byte, or `end`. */
   scan(bytes: Uint8Array, start: number, end: number): number {
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       if (this.expected === "argument" && this.argumentIndex > 0 && this.number > 0) {
         const skipped = Math.min(this.number, end - at);
         this.number -= skipped;

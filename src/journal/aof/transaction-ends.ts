@@ -51,7 +51,7 @@ export class TransactionEnds {
 
   /** Loops rather than recurses, since the disk may call back before it returns. */
   private search(syntax: LogSyntax, from: number, found: Found): void {
-    for (let goesOn = true; goesOn; ) {
+    for (let goesOn = true; goesOn;) {
       const end = this.scanPiece(syntax, from);
       if (end !== null) {
         found(end, null);
@@ -72,7 +72,7 @@ export class TransactionEnds {
 
   /** Searches the current piece for the transaction's end; null if the end lies beyond it. */
   private scanPiece(syntax: LogSyntax, from: number): TransactionEnd | null {
-    for (let at = Math.max(0, from - this.offset); at < this.length; ) {
+    for (let at = Math.max(0, from - this.offset); at < this.length;) {
       at = syntax.scan(this.piece, at, this.length);
       if (syntax.stop === "bad byte") return "missing";
       if (syntax.stop === "end of input" || syntax.bareName === "") continue;

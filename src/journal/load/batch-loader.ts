@@ -93,7 +93,7 @@ export class BatchLoader {
     const { expired, keys } = loader;
     store.setApplying(this.keepsExpired);
     overdrawing(store.heap.pool, () => {
-      for (let at = start; at < end && loader.problem === ""; ) at = this.loadRecord(at);
+      for (let at = start; at < end && loader.problem === "";) at = this.loadRecord(at);
     });
     store.setApplying(isApplying);
     store.heap.work.settle(false);

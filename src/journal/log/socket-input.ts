@@ -27,7 +27,7 @@ const input = Buffer.alloc(4096);
 /** Empties the input of the socket in this row of `fields`. True if it had any. */
 export function readAcks(descriptors: Descriptors, fields: Float64Array, row: number): boolean {
   let text = "";
-  for (let length = input.length; length === input.length; ) {
+  for (let length = input.length; length === input.length;) {
     length = descriptors.receive(fields[row + DESCRIPTOR]!, input);
     text += input.toString("latin1", 0, length);
   }

@@ -26,7 +26,7 @@ test("a reader gets every byte whatever its lag, and a short log keeps no slab",
     });
     for (const lag of [7, 10, 2, 44, 2, 7]) {
       const written: Uint8Array[] = [];
-      for (const goal = log.end + lag * MB; log.end < goal; ) {
+      for (const goal = log.end + lag * MB; log.end < goal;) {
         const start = random.below(1000);
         const end = start + random.between(1, random.chance(0.5) ? 50 : 90_000);
         log.append(source, view, start, end);

@@ -90,7 +90,7 @@ export class BatchRunner {
     const { ahead, args, bytes } = this;
     const end = this.gather(first);
     let at = 0;
-    for (let request = first; request !== NONE; ) {
+    for (let request = first; request !== NONE;) {
       const count = ahead.read(bytes, at, end, this.session);
       for (let n = 0; n < count && request !== NONE; n++) {
         at = ahead.take(n);

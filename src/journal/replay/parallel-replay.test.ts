@@ -107,7 +107,7 @@ test(`batches give the same data, errors, offsets and statistics (${seedText(SEE
   const [serial, parallel] = [new Replay(false), new Replay()];
   const { wake } = parallel;
   parallel.wake = (thread) => random.chance(0.6) && wake(thread);
-  for (let at = 0; at < log.length; ) {
+  for (let at = 0; at < log.length;) {
     const piece = log.slice(at, (at += random.between(1, 100_000)));
     assert.equal(serial.take(piece).length, 0, serial.applier.problem);
     assert.equal(parallel.take(piece).length, 0, parallel.applier.problem);

@@ -151,7 +151,7 @@ export class Outline {
     const end = table.offsetOf(piece + 1) + shift;
     const name = this.#name;
     let level = this.#level;
-    for (let i = from + shift; i < end; ) {
+    for (let i = from + shift; i < end;) {
       const byte = source[i++]!;
       if (byte === QUOTE) {
         const start = i - 1;

@@ -111,7 +111,7 @@ export function assignInPieces(
 function removeElements(outline: Outline, places: readonly Place[], list: SpliceList): void {
   claimOffsets(places.length);
   const starts = places.map(({ at }) => at).sort((a, b) => a - b);
-  for (let i = 0; i < starts.length; ) {
+  for (let i = 0; i < starts.length;) {
     const from = starts[i]!;
     let to = outline.endOf(starts[i++]!);
     while (starts[i] === to + 1) to = outline.endOf(starts[i++]!);

@@ -191,7 +191,7 @@ export class PieceTable {
     const view = this.#view;
     const first = this.#firstRow + OFFSET;
     let low = 0;
-    for (let high = this.count - 1; low < high; ) {
+    for (let high = this.count - 1; low < high;) {
       const middle = (low + high + 1) >> 1;
       if (view.getInt32(first - middle * ROW_BYTES, true) <= offset) low = middle;
       else high = middle - 1;
@@ -294,7 +294,7 @@ export class PieceTable {
     to: number,
     visit: (source: Uint8Array, start: number, end: number) => void,
   ): void {
-    for (let offset = from, i = this.pieceAt(from); offset < to; ) {
+    for (let offset = from, i = this.pieceAt(from); offset < to;) {
       const start = offset + this.shiftOf(i);
       i = this.#runEnd(i, to);
       const bytes = Math.min(this.offsetOf(i), to) - offset;

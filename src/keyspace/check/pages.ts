@@ -187,7 +187,7 @@ function checkChunk(check: HeapCheck, chunk: number, totals: Totals): void {
   const first = control[row + CHUNK_FIRST_SPAN]!;
   const end = first + control[row + CHUNK_SPANS]!;
   let free = 0;
-  for (let span = first; span < end; ) {
+  for (let span = first; span < end;) {
     if (isFree(span)) {
       free++;
       span++;
@@ -385,7 +385,7 @@ function checkSpanLists(check: HeapCheck, shard: number, totals: Totals): void {
   const { control } = check.heap;
   for (let run = 1; run <= PAGES_PER_SPAN; run++) {
     let first = control[shardRow(shard) + S_SPAN_LISTS + run - 1]!;
-    for (let previous = 0; first !== 0; ) {
+    for (let previous = 0; first !== 0;) {
       const m = viewOf(check, first);
       const links = pageRow(first + 1);
       const what = `list ${run} of shard ${shard} has span ${hex(first << PAGE_UNIT_SHIFT)}`;
@@ -422,7 +422,7 @@ function checkClassList(
   const { control } = check.heap;
   const row = shardRow(shard);
   let slab = control[row + (isOld ? S_OLD_LISTS : S_CLASS_LISTS) + cls]!;
-  for (let previous = 0; slab !== 0; ) {
+  for (let previous = 0; slab !== 0;) {
     const m = viewOf(check, slab);
     const at = pageRow(slab);
     const place = hex(slab << PAGE_UNIT_SHIFT);

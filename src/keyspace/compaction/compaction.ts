@@ -43,7 +43,7 @@ export class ShardCompaction {
   step(): void {
     const { mover, store } = this;
     const { shard } = mover;
-    for (mover.beginStep(); !this.isDone && !mover.isStepOver; ) {
+    for (mover.beginStep(); !this.isDone && !mover.isStepOver;) {
       const db = store.databases[this.database]!;
       const value = this.values.at(-1);
       if (value !== undefined) {

@@ -235,7 +235,7 @@ test("shards whose locks are taken are left alone, and nobody waits for them", (
     };
     for (let i = 0; i < 500; i++) t.call("SET", `k${i}`, "v", "EX", String(100 + i));
     const eviction = evictionOf(t, policy, 5, locks);
-    for (let failures = 0; failures < 100; ) if (eviction.removeSome(1) === NOT_NOW) failures++;
+    for (let failures = 0; failures < 100;) if (eviction.removeSome(1) === NOT_NOW) failures++;
     assert.equal(eviction.removeSome(1), NOT_NOW);
     for (let shard = 0; shard < 16; shard++) {
       assert.equal(t.db.tables.shardKeys(shard) > 0, taken.has(shard), `${policy}, shard ${shard}`);

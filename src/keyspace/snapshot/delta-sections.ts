@@ -132,7 +132,7 @@ export class DeltaSections {
     to: RdbWriter,
   ): boolean {
     const { blocks, ranges } = this;
-    for (let first = ranges.nextOld(section, position); first < position + count; ) {
+    for (let first = ranges.nextOld(section, position); first < position + count;) {
       const end = Math.min(first + ranges.oldFrom(section, first), position + count);
       const isKept = ranges.skip(shard, section, first, end - first, (holder) => {
         for (let at = first; at < end; blocks.moveTo(holder))

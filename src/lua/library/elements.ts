@@ -71,7 +71,7 @@ export function concat(value: LuaValue, separator: LuaValue, from: LuaValue, to:
 export function foreach(value: LuaValue, visitor: LuaValue): LuaResult {
   const table = tableArgument(value, 1);
   const visit = functionArgument(visitor, 2);
-  for (let place = table.nextPlace(-1); place >= 0; ) {
+  for (let place = table.nextPlace(-1); place >= 0;) {
     const key = table.keyAt(place);
     const answer = first(callBack(NATIVE, visit, key, table.valueAt(place)));
     if (answer !== undefined) return answer;

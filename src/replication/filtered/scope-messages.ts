@@ -55,7 +55,7 @@ export class ScopeMessages {
   take(id: string, frame: Uint8Array): void {
     if (id !== this.id) [this.id, this.offset] = [id, -1];
     const dueMs = this.nowMs + WAIT_MS;
-    for (let at = 0; at < frame.length; ) {
+    for (let at = 0; at < frame.length;) {
       const start = frame.indexOf(LF, at) + 1;
       const [offset = 0, bytes = 0] = latin1(frame, at, start).split(" ").map(Number);
       const end = start + bytes;

@@ -69,7 +69,7 @@ export class SourceLink implements LinkHandler {
 
   onData(chunk: Uint8Array, length: number): void {
     this.events.heard(length);
-    for (let at = 0; at < length && this.state !== "closed"; ) {
+    for (let at = 0; at < length && this.state !== "closed";) {
       if (this.frame === null) at += this.takeLine(chunk.subarray(at, length));
       const { frame } = this;
       if (frame === null) continue;

@@ -69,7 +69,7 @@ export class ScopeTerm {
     if (this.confirmed < log.start) return true;
     // Messages are set apart, since they are no writes.
     const sieve = new Sieve(files.context.commands, filter, this.confirmed, 0, true);
-    for (let offset = this.confirmed; offset < log.end; ) {
+    for (let offset = this.confirmed; offset < log.end;) {
       const bytes = log.slice(offset, log.end);
       if (sieve.sift(bytes).length > 0 || sieve.obstacle !== "") return true;
       offset += bytes.length;

@@ -231,7 +231,7 @@ export class Aggregation implements Scope {
     const seen = { rows: 0 };
     this.arranged = seen;
     const order: { name: string; direction: number }[] = [];
-    for (const reader = new WordReader(keys); reader.hasMore; ) {
+    for (const reader = new WordReader(keys); reader.hasMore;) {
       const name = this.property(reader.text("SORTBY"));
       order.push({ name, direction: readDirection(reader) });
     }

@@ -50,7 +50,7 @@ function parsed<T>(bytes: Uint8Array): T {
 
 function pagesOf(rows: readonly Row[]): { count: number; text: Uint8Array }[] {
   const pages = [];
-  for (let at = 0; at < rows.length; ) {
+  for (let at = 0; at < rows.length;) {
     const texts: string[] = [];
     for (let bytes = 0; at < rows.length && bytes < PAGE_BYTES; at++) {
       texts.push(JSON.stringify([...rows[at]!].map(([name, value]) => [name, asReply(value)])));

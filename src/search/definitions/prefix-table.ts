@@ -55,7 +55,7 @@ export class PrefixTable<Index extends WithPrefixes> {
     // Every prefix of the key is also a prefix of the last entry that does not sort after it.
     let last: Covering<Index> | null = null;
     let common = 0;
-    for (let low = 0, high = sorted.length; low < high; ) {
+    for (let low = 0, high = sorted.length; low < high;) {
       const middle = (low + high) >> 1;
       const { prefix } = sorted[middle]!;
       const same = commonLength(prefix, source, start, end);

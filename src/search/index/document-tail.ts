@@ -125,7 +125,7 @@ export function wordsOfTerm(
 /** Where the length of a field's column is; 0 if it has none. */
 function findColumn(memory: IndexMemory, document: number, header: number, field: number): number {
   const view = memory.rows.viewOf(document);
-  for (let at = 4 * memory.columnsOf(document, header); ; ) {
+  for (let at = 4 * memory.columnsOf(document, header); ;) {
     const found = view.getUint16(at, true);
     if (found >= field) return found === field ? at + 2 : 0;
     const length = view.getUint16(at + 2, true);

@@ -30,7 +30,7 @@ function answer(
     countCursors: () => [0, 0],
     traverse: (query) => new Traversal(indexes, index, query, strategy),
   });
-  for (const stepper = new Stepper(steps); ; ) {
+  for (const stepper = new Stepper(steps); ;) {
     const write = stepper.step();
     if (write !== null) {
       const reply = new Reply();

@@ -50,7 +50,7 @@ export function eachPostingBlock(
   term: number,
   visit: (block: number) => void,
 ): void {
-  for (let block = firstBlock(memory, term); block !== 0; ) {
+  for (let block = firstBlock(memory, term); block !== 0;) {
     const next = memory.word(block, B_NEXT);
     visit(block);
     block = next;
@@ -79,7 +79,7 @@ export function listNumbers(memory: IndexMemory, term: number, to: Int32Array, a
 /** The first cell from `from` on whose number is at least `low`, or `end`. */
 function search(cells: Int32Array, from: number, end: number, low: number): number {
   let start = from;
-  for (let stop = end; start < stop; ) {
+  for (let stop = end; start < stop;) {
     const middle = start + (((stop - start) >> 2) << 1);
     if (cells[middle]! >>> RANGE_BITS < low) start = middle + 2;
     else stop = middle;

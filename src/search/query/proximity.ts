@@ -20,7 +20,7 @@ export function hasWindow(lists: readonly number[][], span: number, inOrder: boo
 
 function leastDistance(a: readonly number[], b: readonly number[]): number {
   let least = Infinity;
-  for (let i = 0, j = 0; i < a.length && j < b.length && least > 1; ) {
+  for (let i = 0, j = 0; i < a.length && j < b.length && least > 1;) {
     least = Math.min(least, Math.abs(a[i]! - b[j]!));
     if (a[i]! < b[j]!) i++;
     else j++;

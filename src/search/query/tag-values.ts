@@ -46,7 +46,7 @@ export function* findTagValues(traversal: Traversal, field: Field): Steps<string
     return null;
   };
   for (let shard = traversal.first; shard <= traversal.last; shard++) {
-    for (let from: string | null = space; from !== null; ) {
+    for (let from: string | null = space; from !== null;) {
       const isIndexed = (yield* traversal.enter(shard)) && !traversal.hasStrays;
       if (isIndexed && isAnalyzed(field)) from = addTerms(from);
       else {

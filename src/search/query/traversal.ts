@@ -125,7 +125,7 @@ export class Traversal {
     if (this.strategy !== "build") return stale;
     for (let shard = this.first; shard <= this.last; shard++) stale.push(shard);
     const all = stale.length;
-    for (let used = 0; stale.length > 0; ) {
+    for (let used = 0; stale.length > 0;) {
       const shard = stale.shift()!;
       yield shard;
       if (indexes.build(shard, index) === "more") stale.push(shard);
@@ -325,7 +325,7 @@ export class Traversal {
       else if (this.offerCandidates(visitor, sieve, offer)) {
         if (postponed.length > 0) yield* this.eachOf(postponed.splice(0), testKey);
       } else {
-        for (let hash = 0; hash < HASH_END; ) {
+        for (let hash = 0; hash < HASH_END;) {
           const { head, memory } = reader;
           if (head === 0) throw new Interruption();
           const root = memory.word(head, X_DOCUMENTS);

@@ -32,7 +32,7 @@ function widen(range: { first: number; end: number }, node: QueryNode): void {
 /** The first index at which `isPast` holds. It must hold for all later ones. */
 function firstWhere<T>(items: readonly T[], isPast: (item: T) => boolean): number {
   let low = 0;
-  for (let high = items.length; low < high; ) {
+  for (let high = items.length; low < high;) {
     const middle = (low + high) >> 1;
     if (isPast(items[middle]!)) high = middle;
     else low = middle + 1;

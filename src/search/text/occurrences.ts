@@ -53,7 +53,7 @@ export function occurrencesIn(text: string, search: Search): Occurrence[] {
   const offsets = likelyOffsets(text, words);
   const found: Occurrence[] = [];
   let at = 0;
-  for (let from = 0; from < text.length; ) {
+  for (let from = 0; from < text.length;) {
     if (offsets !== null && at - (found.at(-1)?.at ?? -Infinity) > reach) {
       while (offsets.at(-1)! < from) offsets.pop();
       let start = offsets.pop();

@@ -26,7 +26,7 @@ function fillUp(client: TestClient, more: readonly string[] = [], size = 1000): 
 
 /** Sets small keys until some hundred were evicted. */
 function fillWithSmall(server: TestServer, client: TestClient): void {
-  for (let n = 0; stat(client, "evicted_keys") < 100; ) {
+  for (let n = 0; stat(client, "evicted_keys") < 100;) {
     for (const end = n + 1000; n < end; n++) client.call("SET", `k${n}`, "v");
   }
   server.host.settle();

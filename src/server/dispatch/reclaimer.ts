@@ -153,7 +153,7 @@ export class Reclaimer {
 
   /** Compacts within a script or transaction, which holds `locks` and cannot wait. */
   compactWithin(locks: ShardLocks, isThere: () => boolean): boolean {
-    for (let waits = 0; waits < LOCK_WAITS_MAX && !isThere(); ) {
+    for (let waits = 0; waits < LOCK_WAITS_MAX && !isThere();) {
       const outcome = this.compactor.step(BEFORE_REFUSAL, locks);
       if (outcome === "idle") break;
       if (outcome === "locked") waits++;

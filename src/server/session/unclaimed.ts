@@ -53,7 +53,7 @@ export class Unclaimed {
 /** The bulk strings and doubles in a reply, flattened. */
 function stringsOf(reply: string): string[] {
   const strings: string[] = [];
-  for (let at = 0; at < reply.length; ) {
+  for (let at = 0; at < reply.length;) {
     const type = reply[at];
     const line = reply.slice(at + 1, reply.indexOf("\r", at));
     at += line.length + 3;

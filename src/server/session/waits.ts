@@ -173,7 +173,7 @@ export class SessionWaits {
   /** Reads about `bytes` of input ahead. True if it ends there. */
   private findsEnd(buffer: Uint8Array, bytes: number): boolean {
     const { input, link, server } = this.session;
-    for (let room = bytes; room > 0; ) {
+    for (let room = bytes; room > 0;) {
       const length = link.readNow?.(buffer) ?? 0;
       if (length <= 0) return length < 0;
       input.add(buffer, length);

@@ -60,7 +60,7 @@ export class Recorder implements Recording {
     checkFields("next", wanted, SELECTOR_FIELDS);
     const selector = new Selector(wanted);
     const endMs = realTime.nowMs() + timeoutMs;
-    for (let seen = 0; ; ) {
+    for (let seen = 0; ;) {
       const found = this.#commands
         .slice(Math.max(0, seen - this.dropped))
         .find((sent) => !this.#taken.has(sent) && selector.matches(sent));

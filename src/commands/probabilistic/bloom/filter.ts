@@ -170,7 +170,7 @@ function visitBits(filter: FlatBytes, at: number, sets: boolean): boolean {
 /** The last sub-filter if none has the item in argument `i`; else 0. */
 function placeFor(filter: FlatBytes, args: Args, i: number): number {
   hashItem(args, i);
-  for (let at = HEAD_BYTES; ; ) {
+  for (let at = HEAD_BYTES; ;) {
     if (visitBits(filter, at, false)) return 0;
     const next = after(filter, at) | 0;
     if (next === filter.length) return at;

@@ -166,7 +166,7 @@ export function placeOf(top: FlatBytes, args: Args, i: number): number {
 function siftDown(top: FlatBytes, from: number): void {
   const heap = entryAt(top, 0);
   const k = top.u32(K);
-  for (let n = from; 2 * n + 1 < k; ) {
+  for (let n = from; 2 * n + 1 < k;) {
     const at = heap + ENTRY_BYTES * n;
     let child = heap + ENTRY_BYTES * (2 * n + 1);
     if (2 * n + 2 < k && top.u32(child + COUNT) > top.u32(child + ENTRY_BYTES + COUNT))

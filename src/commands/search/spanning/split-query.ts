@@ -24,7 +24,7 @@ export type SplitQuery = {
 export function* unlocked<T>(caller: Caller, steps: Steps<T>): Flow<T> {
   const { indexes } = caller.server.services;
   const stepper = new Stepper(steps);
-  for (indexes.work = 0; ; ) {
+  for (indexes.work = 0; ;) {
     const result = stepper.step();
     if (result !== null) return result;
     assert(stepper.wanted < 0, "a coordinator wants a shard");

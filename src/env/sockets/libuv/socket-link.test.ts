@@ -23,7 +23,7 @@ test("the peer has the end of a link together with its last reply", onPosix, asy
   link.end();
   // The event loop gets no turn: only the kernel is waited for.
   const lengths: number[] = [];
-  for (const limit = Date.now() + 5000; lengths.length < 2 && Date.now() < limit; ) {
+  for (const limit = Date.now() + 5000; lengths.length < 2 && Date.now() < limit;) {
     try {
       lengths.push(readSync(handleOf(client).fd!, Buffer.alloc(16)));
     } catch (error) {

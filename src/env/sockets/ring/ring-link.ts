@@ -96,7 +96,7 @@ export class RingLink implements StartableLink {
     const beganMs = performance.now();
     let bytes = 0;
     let ms = 0;
-    for (let length = firstLength; length > 0; ) {
+    for (let length = firstLength; length > 0;) {
       this.deliverChunk(sockets.chunk, length);
       bytes += length;
       ms = performance.now() - beganMs;

@@ -90,7 +90,7 @@ export class RingLoop {
     const { sockets } = this;
     this.submit(timeoutMs);
     // Serve the sockets in rounds, since more may be ready than the pool has buffers.
-    for (let unserved = sockets.count; !sockets.receiveReady() && unserved > BUFFERS; ) {
+    for (let unserved = sockets.count; !sockets.receiveReady() && unserved > BUFFERS;) {
       sockets.deliver();
       unserved -= BUFFERS;
       sockets.startReceives();

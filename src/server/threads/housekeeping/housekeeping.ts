@@ -243,7 +243,7 @@ export class Housekeeping {
     }
     const began = store.clock.monotonicMs();
     const owned = Math.ceil((shards - this.shareFirst) / this.shareStep);
-    for (let idle = 0; idle < owned; ) {
+    for (let idle = 0; idle < owned;) {
       this.indexTurn = (this.indexTurn + 1) % owned;
       const shard = this.shareFirst + this.indexTurn * this.shareStep;
       idle = services.indexes.maintain(shard, this.dispatcher.locks) ? 0 : idle + 1;
