@@ -24,13 +24,13 @@ const OF_CLUSTER: fc.Arbitrary<Rank> = fc.record({
 });
 const RANK = fc.oneof(OF_QUORUM, OF_CLUSTER);
 
-test("ranks are in a total order, in which the generation comes first", () => {
+test("ranks are in a total order, in which the generation comes first", async () => {
   const isLawful = fc.property(RANK, RANK, RANK, (a, b, c) => {
     assert.equal(Math.sign(compareRanks(a, b)) + Math.sign(compareRanks(b, a)), 0);
     if (compareRanks(a, b) >= 0 && compareRanks(b, c) >= 0) assert.ok(compareRanks(a, c) >= 0);
     if (a.generation > b.generation) assert.ok(compareRanks(a, b) > 0);
   });
-  fc.assert(isLawful, { numRuns: 2000, seed: testSeed(1) });
+  await fc.assert(isLawful, { numRuns: 2000, seed: testSeed(1) });
 });
 
 test("the kinds of copy within one generation have a fixed order", () => {
@@ -38,12 +38,12 @@ test("the kinds of copy within one generation have a fixed order", () => {
   for (let i = 1; i < ranks.length; i++) assert.ok(compareRanks(ranks[i]!, ranks[i - 1]!) > 0);
 });
 
-test("a rank that has crossed the wire ties with the original", () => {
+test("a rank that has crossed the wire ties with the original", async () => {
   const ties = fc.property(OF_QUORUM, (rank) => {
     const { message } = parseMessage(messageWords(0, { verb: "OFFER", epoch: 1, rank }))!;
     assert.ok(message.verb === "OFFER" && compareRanks(message.rank, rank) === 0);
   });
-  fc.assert(ties, { seed: testSeed(1) });
+  await fc.assert(ties, { seed: testSeed(1) });
 });
 
 test("once the files are loaded, a reason allows one fall", () => {

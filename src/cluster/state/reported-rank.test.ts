@@ -21,8 +21,8 @@ const RANK: fc.Arbitrary<ReportedRank> = fc.record({
   offset: small,
 });
 
-test("the copies of any shard are in a total order", () => {
-  fc.assert(
+test("the copies of any shard are in a total order", async () => {
+  await fc.assert(
     fc.property(fc.array(RANK, { minLength: 3, maxLength: 6 }), (copies) => {
       const compare = rankOrder(copies);
       for (const a of copies) {
