@@ -58,15 +58,15 @@ function replaceIfChanged(path: string, content: Uint8Array, executable: boolean
   renameSync(fresh, path);
 }
 
-/** An older Node would only say that something is not a function. */
+/** An older Node would fail later, and less clearly. Bun and Deno report the Node that they match. */
 function nodeCheck(entry: Entry): string {
-  const text = "'zerohop needs Node 20.19 or later, except 21 to 22.2; this is ' + process.version";
+  const text = "'zerohop needs Node 26 or later; this is ' + process.version";
   const refusal =
     entry.bin === undefined
       ? `throw new Error(${text});`
       : `console.error(${text}); process.exit(1);`;
   const browser = "throw new Error('zerohop needs Node: it cannot run in a browser');";
-  return `if (typeof process === 'undefined') { ${browser} } if (process.getBuiltinModule === undefined) { ${refusal} }`;
+  return `if (typeof process === 'undefined') { ${browser} } if (!(parseInt(process.versions?.node) >= 26)) { ${refusal} }`;
 }
 
 /** What goes before a bundle: CommonJS packages inside one ask for Node's modules by `require`. */
@@ -299,7 +299,7 @@ async function bundle(entry: Entry): Promise<void> {
     ],
     // A bundle that `loadCached` has compiled cannot use `import()`.
     supported: isCommonJs && entry.loads !== undefined ? { "dynamic-import": false } : {},
-    target: "node20.19",
+    target: "node26",
     ...(entry.browser === true && FOR_BROWSERS),
     write: false,
   });

@@ -19,7 +19,7 @@ export type Entry = {
   readonly bin?: string;
   /** CommonJS, which also starts faster. */
   readonly commonJs?: true;
-  /** Other people's programs load it, so it must not need `process.getBuiltinModule`. */
+  /** It guards other people's programs, whichever Node they run on. */
   readonly takesOldNode?: true;
   /** Makes it a door, which holds only its own source: all that it imports is in this bundle. */
   readonly doorTo?: "engine" | "kit";

@@ -148,9 +148,7 @@ export const DESCRIPTORS_OWN = 32;
 /** Eight for its event loop and pipe, four for listeners, eight for connections in the pipe. */
 export const DESCRIPTORS_PER_THREAD = 20;
 /** Address space that a thread's JavaScript heap, code and stack need at its start. */
-export const THREAD_ADDRESS_BYTES: number = 200 * 1024 * 1024;
-/** The same since Node 22. */
-export const THREAD_ADDRESS_BYTES_22: number = 424 * 1024 * 1024;
+export const THREAD_ADDRESS_BYTES: number = 424 * 1024 * 1024;
 /** Most machine code of a thread; V8 reserves half a gigabyte of address space if not told. */
 export const THREAD_CODE_MB = 64;
 /**

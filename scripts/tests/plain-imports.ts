@@ -3,14 +3,11 @@
  * sources have thousands; that takes longer than most unit tests, above all under Wine. Their
  * relative imports name a file exactly, so they resolve without a look.
  */
-import module, { type ResolveHook } from "node:module";
-
-/** Node 20 has no such hooks. */
-type Hooks = { registerHooks?(hooks: { resolve: ResolveHook }): void };
+import { registerHooks } from "node:module";
 
 const SOURCES: string = new URL("../../src/", import.meta.url).href;
 
-(module as Hooks).registerHooks?.({
+registerHooks({
   resolve(specifier, context, nextResolve) {
     const { conditions, parentURL } = context;
     const isPlain =

@@ -4,15 +4,7 @@ import { expectsRing, requireTool, type Tool } from "../../test/support/environm
 import { onMachine } from "../../test/support/machine.ts";
 
 export type SettingName =
-  | "default"
-  | "node-20"
-  | "node-22"
-  | "node-24"
-  | "libuv"
-  | "io_uring"
-  | "portable"
-  | "16-processors"
-  | "long";
+  "default" | "oldest-node" | "libuv" | "io_uring" | "portable" | "16-processors" | "long";
 
 export type Setting = {
   /** The tests that a tier repeats in it, by the start of their paths. */
@@ -45,10 +37,8 @@ const DEPEND_ON_SOCKETS: readonly string[] = [
 
 export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   default: {},
-  "node-20": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-20.19" },
-  "node-22": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-22" },
-  "node-24": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "node-24" },
-  // Users of macOS and of Node before 26 get this path, so it runs more than io_uring does.
+  "oldest-node": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "oldest-node" },
+  // Users of macOS, and those without `node:ffi`, get this path, so it runs more than io_uring does.
   libuv: {
     paths: [...DEPEND_ON_SOCKETS, "test/clients/", "test/http", "test/security"],
     environment: { ZEROHOP_IO: "libuv" },
@@ -96,7 +86,7 @@ export function launchOf(
 ): { node: string; env: NodeJS.ProcessEnv } {
   const setting = SETTINGS[name];
   const node = setting.node === undefined ? process.execPath : requireTool(setting.node);
-  // The other versions of Node have no `node:ffi`, and so no ring.
+  // The oldest Node has no `node:ffi`, and so no ring.
   const path = setting.node === undefined ? defaultPath(file) : {};
   const env = { ...path, ...process.env, ...setting.environment };
   if (setting.node !== undefined) env["PATH"] = `${dirname(node)}${delimiter}${env["PATH"]}`;

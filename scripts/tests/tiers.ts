@@ -71,9 +71,8 @@ const REPEATS_IN_FULL: readonly SettingName[] = [
   "io_uring",
   "portable",
   "16-processors",
-  "node-20",
+  "oldest-node",
 ];
-const REPEATS_IN_RELEASE: readonly SettingName[] = ["node-22", "node-24"];
 /** Reads are paused in another way there, which matters under a memory cap and in faults. */
 const LIBUV_IN_RELEASE: readonly string[] = [
   ...["capped", "little-memory.", "memory.", "mutations."].map((name) => `test/abuse/${name}`),
@@ -129,7 +128,6 @@ export function releaseJobs(): Job[] {
       [...new Set([...filesAt(LONG_IN_RELEASE), ...testFiles().filter(isLongInRelease)])],
       "long",
     ),
-    ...REPEATS_IN_RELEASE.flatMap(repeatsIn),
     ...jobsOf(filesAt(LIBUV_IN_RELEASE), "libuv"),
   ];
 }

@@ -134,16 +134,12 @@ const WORD_COPY_MAX = 256;
 const BYTE_COPY_MAX = 80;
 
 const bufferMethods = Buffer.prototype as unknown as {
-  fill(this: Uint8Array, pattern: Uint8Array, start: number, end: number): void;
   copy(this: Uint8Array, to: Uint8Array, at: number, start: number, end: number): void;
 };
-// biome-ignore lint/style/noRestrictedGlobals: it selects between two ways with the same result
-const HAS_NATIVE_COPY: boolean = Number.parseInt(process.versions.node, 10) >= 24;
 
 /**
  * Copies `length` bytes; the ranges must not overlap. In shared memory `set` copies byte by byte
- * unless both ends are aligned alike, and so does `Buffer.copy` on older versions of Node. There,
- * `Buffer.fill` with a pattern as long as its range is a plain `memcpy`, but needs a view.
+ * unless both ends are aligned alike.
  */
 export function copyLong(
   to: Uint8Array,
@@ -153,8 +149,7 @@ export function copyLong(
   length: number,
 ): void {
   if (length <= BYTE_COPY_MAX) copyShort(to, at, from, start, start + length);
-  else if (HAS_NATIVE_COPY) bufferMethods.copy.call(from, to, at, start, start + length);
-  else bufferMethods.fill.call(to, from.subarray(start, start + length), at, at + length);
+  else bufferMethods.copy.call(from, to, at, start, start + length);
 }
 
 /** Copies `length` bytes in the fastest way for so many. The ranges must not overlap. */

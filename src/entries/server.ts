@@ -51,7 +51,6 @@ import {
   HTTP_CONNECTIONS_MAX,
   MAXMEMORY_SENSIBLE_BYTES,
   THREAD_ADDRESS_BYTES,
-  THREAD_ADDRESS_BYTES_22,
 } from "../limits.ts";
 import { type Bootstrapped, bootstrap, lockFiles } from "../node/bootstrap.ts";
 import { durabilityNotice } from "../node/durability-notice.ts";
@@ -261,8 +260,7 @@ async function startNode(
  * room: Node ends the process where it finds none for one of them.
  */
 function firstChunks(config: Config, shared: SharedState): Chunks {
-  const perThread = nodeVersion() >= 2200 ? THREAD_ADDRESS_BYTES_22 : THREAD_ADDRESS_BYTES;
-  const room = addressSpaceLeft() - shared.threads * perThread;
+  const room = addressSpaceLeft() - shared.threads * THREAD_ADDRESS_BYTES;
   const makeBuffer = (bytes: number): SharedArrayBuffer | null =>
     bytes > room ? null : makeSharedBuffer(bytes);
   const chunks = firstChunk(shared, { waiting: systemWaiting, makeBuffer, makeWasmMemory });
@@ -271,12 +269,6 @@ function firstChunks(config: Config, shared: SharedState): Chunks {
     failStarting(config, `memory-chunk: the system has no memory for a first chunk${limited}`);
   }
   return chunks;
-}
-
-/** 2212 is 22.12. */
-function nodeVersion(): number {
-  const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-  return major * 100 + minor;
 }
 
 /** What is odd about maxmemory, or nothing: Redis's words, and what the heap cannot have. */

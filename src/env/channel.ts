@@ -29,8 +29,8 @@ export function openPorts(): [ThreadPort, ThreadPort] {
 export const canBroadcast: boolean = isNode;
 
 /**
- * From Node 22 on, `onmessage` wraps each message in a `MessageEvent`, and loads all of `fetch` for
- * the first: a stall of tens of milliseconds on each thread. The port underneath needs no event.
+ * Node's `onmessage` wraps each message in a `MessageEvent`, and loads all of `fetch` for the
+ * first: a stall of tens of milliseconds on each thread. The port underneath needs no event.
  */
 function listenToBroadcasts<Message>(
   channel: BroadcastChannel,

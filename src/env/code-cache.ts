@@ -2,8 +2,8 @@
  * Loads a CommonJS bundle with V8's code cache, since compiling is most of a server's start.
  *
  * The cache is in `.cache` beside the bundle, so whoever can change it could change the code too.
- * Where it cannot be read or written, the bundle is compiled each time. Node has its own cache only
- * from version 22, and keeps it in a folder that all users share.
+ * Where it cannot be read or written, the bundle is compiled each time. Node's own cache is by
+ * default in a folder that all users share.
  *
  * A cache file is the CRC-32 of the build of Node, the source and the rest of the file, since V8
  * checks none of them fully; then a byte for the stage; then V8's data.

@@ -164,7 +164,7 @@ function callerOf(source: string | null | undefined, name: string | null): Calle
 /** Asks for V8's call sites: the text of a stack depends on source maps and on the test runner. */
 function callersOf(callee: AnyFunction): Caller[] {
   if (Object.isFrozen(Error)) {
-    // Under --frozen-intrinsics. Node 20 has no other way, so there every client is unknown.
+    // Under --frozen-intrinsics. A test's child may run on a Node that lacks this function.
     const util = process.getBuiltinModule("node:util") as { getCallSites?(count: number): Site[] };
     const sites = util.getCallSites?.(CALLERS_MAX + 2) ?? [];
     return sites.slice(2).map((site) => callerOf(site.scriptName, site.functionName));

@@ -1,7 +1,7 @@
 /**
- * Asks whether the system would grant a buffer, without making one. From Node 25 on, a worker
- * thread ends when the system refuses it a buffer or a WebAssembly memory, where earlier versions
- * and the main thread throw a RangeError. Only growing a resizable buffer still throws.
+ * Asks whether the system would grant a buffer, without making one. A worker thread ends when the
+ * system refuses it a buffer or a WebAssembly memory, where the main thread throws a RangeError.
+ * Only growing a resizable buffer still throws.
  *
  * Such a probe must be detached to free it. But once a thread has detached any buffer, V8 checks
  * for that at every access to a typed array, for good. So the probe is an `mmap` where possible,
@@ -12,15 +12,13 @@ import { systemCalls } from "./linux/native.ts";
 import { addressSpaceLeft, largestAddressGap, mayRefuseMemory } from "./process/process-limits.ts";
 import { isNode } from "./runtime.ts";
 
-type Resizable = { resize(bytes: number): void; transfer(bytes: number): unknown };
-
 /**
  * Room that must remain for the collector. V8 collects garbage when it is refused memory, and ends
  * the process if it has no room for that.
  */
 const COLLECTOR_BYTES = 64 * 1024 * 1024;
 
-const isRefusalFatal = isNode && !isMainThread && Number.parseInt(process.versions.node, 10) >= 25;
+const isRefusalFatal = isNode && !isMainThread;
 
 /** Whether so many bytes more may be asked for under `ulimit -v`. */
 export function hasAddresses(bytes: number): boolean {
@@ -36,9 +34,9 @@ export function isSafeToAllocate(bytes: number, addresses: number = bytes): bool
 }
 
 function mayResizeTo(limit: number): boolean {
-  let probe: Resizable | undefined;
+  let probe: ArrayBuffer | undefined;
   try {
-    probe = new ArrayBuffer(0, { maxByteLength: limit }) as unknown as Resizable;
+    probe = new ArrayBuffer(0, { maxByteLength: limit });
     // The system accounts for the pages, though none is touched.
     probe.resize(limit);
     return true;

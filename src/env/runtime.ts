@@ -10,14 +10,10 @@ export const END_SIGNALS: readonly NodeJS.Signals[] = isWindows
   ? ["SIGTERM", "SIGINT", "SIGBREAK", "SIGHUP"]
   : ["SIGTERM", "SIGINT"];
 
-/** Whether Node's --permission denies this. Older versions do not restrict the network. */
+/** Whether Node's --permission denies this. */
 export function isDenied(scope: "net" | "worker"): boolean {
   const { permission } = process as { permission?: { has(scope: string): boolean } };
-  return (
-    isNode &&
-    permission?.has(scope) === false &&
-    process.allowedNodeEnvironmentFlags.has(`--allow-${scope}`)
-  );
+  return isNode && permission?.has(scope) === false;
 }
 
 /** The longest path of a Unix socket. macOS and the BSDs have less room than Linux. */

@@ -129,8 +129,6 @@ export function collectYoungGarbage(): void {
 
 /** Slower, but V8 also gives up its pool of empty pages. */
 export function collectAllGarbage(): void {
-  // Node 20 collects only young garbage if it is given any options.
-  if (Number.parseInt(process.versions.node, 10) < 22) collectGarbage();
   collector()({ type: "major", execution: "sync", flavor: "last-resort" });
 }
 
@@ -150,12 +148,10 @@ function findCollector(): Collect {
   }
 }
 
-type LoopMetrics = { uvMetricsInfo?: { loopCount: number } };
-
 /** Of this thread's event loop. A test runner may have replaced the global `performance`. */
 export function loopUse(): LoopUse {
-  // Since Node 20.18; its types do not know it yet, and other runtimes lack it.
-  const { uvMetricsInfo } = ownPerformance.nodeTiming as unknown as LoopMetrics;
+  // Other runtimes lack it.
+  const { uvMetricsInfo } = ownPerformance.nodeTiming;
   return {
     cycles: uvMetricsInfo?.loopCount ?? 0,
     activeMs: ownPerformance.eventLoopUtilization().active,

@@ -40,7 +40,7 @@ export function makeWasmMemory(bytes: number): WasmMemory | null {
   if (!isSafeToAllocate(bytes, MEMORY_ADDRESS_BYTES)) return null;
   const pages = Math.ceil(bytes / PAGE_BYTES);
   try {
-    // Node 26 counts the initial size as external memory, and runs a full collection for a chunk.
+    // Node counts the initial size as external memory, and runs a full collection for a chunk.
     const memory = new WebAssembly.Memory({ initial: 0, maximum: pages, shared: true });
     collected.register(memory, null);
     memories++;

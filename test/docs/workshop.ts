@@ -221,7 +221,7 @@ async function runnable(file: string): Promise<string> {
     outfile,
     packages: "external",
     platform: "node",
-    target: "node20.19",
+    target: "node26",
   });
   return outfile;
 }

@@ -38,19 +38,19 @@ test("a wrong word is refused, with the names of the experiments", async () => {
   }
 });
 
-const ON_OLDEST = { ...needsLong(), ...needs("node-20.19"), ...needsPosix("sh") };
+const ON_OLDEST = { ...needsLong(), ...needs("oldest-node"), ...needsPosix("sh") };
 
-test("npm run lab needs only Node 20.19", ON_OLDEST, async () => {
-  const PATH = [process.env["NODE_20_19"], process.env["PATH"]].join(delimiter);
+test("npm run lab needs only the oldest Node", ON_OLDEST, async () => {
+  const PATH = [process.env["OLDEST_NODE"], process.env["PATH"]].join(delimiter);
   const words = ["run", "prelab"];
   const built = await runProgram("npm", words, { folder: repositoryRoot, environment: { PATH } });
   assert.equal(built.code, 0, built.stderr);
   const ran = await runProgram(
-    join(process.env["NODE_20_19"]!, "node"),
+    join(process.env["OLDEST_NODE"]!, "node"),
     [join(repositoryRoot, "build/lab/main.js"), "--small"],
     { environment: { PATH: "", ZEROHOP_IO: "auto" }, limitMs: 600_000 },
   );
   assert.equal(ran.code, 0, ran.stdout + ran.stderr);
-  assert.match(ran.stdout, /^Node v20\.19.*\nThere is no redis-server on the PATH/);
+  assert.match(ran.stdout, /^Node v26\.0.*\nThere is no redis-server on the PATH/);
   assert.equal(ran.stdout.match(/^-+ {2}-/gm)?.length, 5);
 });

@@ -57,8 +57,8 @@ for (const path of ["libuv", "portable"]) {
     assertPath({ environment: { ZEROHOP_IO: path } }, path, /ZEROHOP_IO/));
 }
 
-test("an older Node gets libuv", needs("node-24"), () =>
-  assertPath({ node: requireTool("node-24") }, "libuv", /no node:ffi|need Node on Linux/),
+test("a Node without node:ffi gets libuv", needs("oldest-node"), () =>
+  assertPath({ node: requireTool("oldest-node") }, "libuv", /no node:ffi|need Node on Linux/),
 );
 
 describe("where a ring can run", needsOf({ base: "io_uring" }), () => {

@@ -1,4 +1,4 @@
-/** Node 20.20.2 changed V8, and yet accepts the code caches of earlier versions. */
+/** An update of Node may change V8, and yet accept the code caches of earlier versions. */
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import path from "node:path";
@@ -9,15 +9,15 @@ import { removeFolder, temporaryFolder } from "../support/ports.ts";
 import { show } from "../support/resp-parser.ts";
 import { startZeroHop } from "../support/servers.ts";
 
-const options = { ...needsOurs(), ...needs("node-20.19", "node-20.20") };
+const options = { ...needsOurs(), ...needs("oldest-node") };
 
-test("an installed package starts after a patch update of Node, and back", options, async (t) => {
+test("an installed package starts after an update of Node, and back", options, async (t) => {
   const folder = temporaryFolder();
   t.after(() => removeFolder(folder));
   const entry = await copyPackage(folder);
-  for (const version of ["node-20.19", "node-20.20", "node-20.19"] as const) {
-    const launch = { entry, node: requireTool(version) };
-    const server = await startZeroHop({}, launch);
+  const oldest = requireTool("oldest-node");
+  for (const node of [oldest, process.execPath, oldest]) {
+    const server = await startZeroHop({}, { entry, node });
     assert.equal(show((await (await server.connect()).call("SET", "k", "v")).reply), "+OK");
     await server.stop();
     assert.notDeepEqual(readdirSync(path.join(folder, "dist/.cache")), []);

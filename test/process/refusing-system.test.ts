@@ -39,9 +39,7 @@ test("beyond ulimit -d, commands get errors", { ...needsOurs(), ...needs("prlimi
   await server.stop();
 });
 
-const canTransfer = "transfer" in ArrayBuffer.prototype ? needsOurs() : { skip: "needs Node 22" };
-
-test("with few addresses left, chunks are plain buffers", canTransfer, async (t) => {
+test("with few addresses left, chunks are plain buffers", needsOurs(), async (t) => {
   const environment = preloading(
     t,
     () => `if (require("node:worker_threads").isMainThread) {

@@ -9,7 +9,7 @@
  *   ZEROHOP_TEST_ORACLE   an older redis-server for interop, default the one on PATH
  *   REDIS8, VALKEY9       the folders with the programs of the references, Redis 8.8 and Valkey 9.1
  *   REDIS6_2, REDIS7_0, REDIS7_2, REDIS7_4   likewise for older versions, to compare `target` with
- *   NODE_20_19, NODE_20_20, NODE_22, NODE_24   the folders with other versions of Node
+ *   OLDEST_NODE           the folder with the oldest Node that package.json allows
  *   ZEROHOP_TEST_THREADS  what servers get in place of any number of threads above one
  *   ZEROHOP_TEST_SLOWNESS   a factor on the time that a server may take to start, reply and stop
  *   ZEROHOP_TEST_PART     one part of a file that the runner splits, such as a page or a world
@@ -17,6 +17,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { accessSync, constants, existsSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -33,8 +34,7 @@ export const isOnRelease: boolean = process.env["ZEROHOP_TEST_CONTROL"] !== unde
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 
 /** CI's machine can run a ring, so there a fallback on a Node with `node:ffi` is a failure. */
-export const expectsRing: boolean =
-  isCi && process.platform === "linux" && Number.parseInt(process.versions.node, 10) >= 26;
+export const expectsRing: boolean = isCi && process.platform === "linux" && isBuiltin("node:ffi");
 
 export type Tool =
   | "cc"
@@ -43,10 +43,7 @@ export type Tool =
   | "hadolint"
   | "ip"
   | "kubernetes-validate"
-  | "node-20.19"
-  | "node-20.20"
-  | "node-22"
-  | "node-24"
+  | "oldest-node"
   | "prometheus"
   | "systemd-analyze"
   | "prlimit"
@@ -63,10 +60,7 @@ export type Tool =
   | "chromium";
 
 const REFERENCES: { readonly [tool in Tool]?: readonly [variable: string, program: string] } = {
-  "node-20.19": ["NODE_20_19", "node"],
-  "node-20.20": ["NODE_20_20", "node"],
-  "node-22": ["NODE_22", "node"],
-  "node-24": ["NODE_24", "node"],
+  "oldest-node": ["OLDEST_NODE", "node"],
   "redis-6.2": ["REDIS6_2", "redis-server"],
   "redis-7.0": ["REDIS7_0", "redis-server"],
   "redis-7.2": ["REDIS7_2", "redis-server"],

@@ -131,11 +131,10 @@ test("a child reaches the server of a folder only if passThrough has named it", 
     assert.equal(await child(["-e", user]), "PONG\\n")`));
 
 test("a child runs on an older Node, or with --permission in its NODE_OPTIONS", () =>
-  runs(`require("node:fs").writeFileSync("old.cjs", "delete process.getBuiltinModule");
+  runs(`require("node:fs").writeFileSync("old.cjs", "delete process.getBuiltinModule; Object.defineProperty(process.versions, 'node', { value: '18.20.8' })");
     const old = { env: { NODE_OPTIONS: "--require ./old.cjs" } };
     assert.match(await child([file, "ioredis", port], old), REFUSED);
-    const flag = process.version.startsWith("v20.") ? "--experimental-permission" : "--permission";
-    assert.equal(await child(["-p", "1"], { env: { NODE_OPTIONS: flag } }), "1\\n")`));
+    assert.equal(await child(["-p", "1"], { env: { NODE_OPTIONS: "--permission" } }), "1\\n")`));
 
 test("under a preset, serverAt returns the server that the clients of REDIS_URL reach", () =>
   runs(`await import("zerohop/setup");

@@ -77,8 +77,8 @@ const CLIENTS = `const url = "rediss://app:secret@db.invalid:6380/2";
 test("it serves logins, TLS, clusters and Sentinels, with a server for each address", () =>
   runs(CLIENTS));
 
-test("it serves them on the oldest Node", needs("node-20.19"), () =>
-  runs(CLIENTS, [], 0, requireTool("node-20.19")),
+test("it serves them on the oldest Node", needs("oldest-node"), () =>
+  runs(CLIENTS, [], 0, requireTool("oldest-node")),
 );
 
 test("children and threads share the servers, and need only NODE_OPTIONS", () =>
@@ -107,8 +107,7 @@ test("a script that replaces NODE_OPTIONS is redirected too", needsPosix("a shel
   const onlyPath = 'exec env -i PATH="$PATH" REAL_PORT=$REAL_PORT sh -c "$0"';
   const many = Array.from({ length: 20 }, (_, n) => `--intercept=db${n}.invalid:1`);
   assert.equal(await underRun(["sh", "-c", onlyPath, script], many), "null\nown\n");
-  if (!process.version.startsWith("v20."))
-    assert.equal(await underRun(["sh", "-c", "cd own; node --run test"]), "null\nown\n");
+  assert.equal(await underRun(["sh", "-c", "cd own; node --run test"]), "null\nown\n");
 });
 
 test("a Node that the project pins is redirected too", needsPosix("a shell"), async () => {
@@ -146,7 +145,6 @@ test("a Node that the project pins is redirected too", needsPosix("a shell"), as
     const words = [...run, "./pnpm", `${test} src/**/{leaf,none}`];
     assert.equal(await project.run(words, 0, "pinned"), "null\nsrc/deep/er/leaf\n");
   }
-  if (process.version.startsWith("v20.")) return;
   const script = `cd pinned/src; node --run test -- "a 'b"; ! node --run missing 2>/dev/null`;
   assert.equal(await underRun(["sh", "-c", script]), "null\na 'b\n");
   await runs(`process.chdir("pinned"); assert.equal(node(["--run=test", "--", "c"]), "null\\nc")`);
@@ -163,8 +161,7 @@ test("a wrapper passes on variables that no shell could name", needsPosix("a she
 
 test("children with --permission or --frozen-intrinsics run", () =>
   runs(`await new Redis(port, "localhost").set("k", "v");
-    const flag = process.version.startsWith("v20.") ? "--experimental-permission" : "--permission";
-    const flags = ["--no-warnings", flag, "--allow-fs-read=" + require("node:path").resolve("guard.cjs")];
+    const flags = ["--no-warnings", "--permission", "--allow-fs-read=" + require("node:path").resolve("guard.cjs")];
     assert.equal(node([...flags, "-p", "1"]), "1");
     const dial = 'require("net").connect(6379).on("data", (d) => (console.log("" + d), process.exit())).write("PING\\\\n")';
     assert.equal(node(["--no-warnings", "--frozen-intrinsics", "-e", dial]), "+PONG")`));

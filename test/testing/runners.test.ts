@@ -166,7 +166,7 @@ test("clusters that were stopped leave no descriptor and no memory", async (t) =
         stores.push(new WeakRef(cluster.nodes[0].store));
         await cluster.stop();
       }
-      // On Node 24, any other collection leaves V8's compiler its hold on the last cluster.
+      // Any other collection may leave V8's compiler its hold on the last cluster.
       const thorough = { type: "major", execution: "sync", flavor: "last-resort" };
       for (let i = 0; i < 3; i++) gc(await setImmediate(thorough));
       const { heapUsed, arrayBuffers, rss } = process.memoryUsage();

@@ -13,9 +13,10 @@ test("help and version load nothing, and an old Node gets one line", async (t) =
   const node = (...words: string[]) => runProgram(process.execPath, words, { folder });
   assert.match((await node("main.mjs", "--help")).stdout, /zerohop console \[ADDRESS\]/);
   assert.match((await node("main.mjs", "-v")).stdout, /^ZeroHop server v=/);
-  const old = await node("-e", "delete process.getBuiltinModule; import('./main.mjs')");
+  const older = "Object.defineProperty(process.versions, 'node', { value: '25.9.0' })";
+  const old = await node("-e", `${older}; import('./main.mjs')`);
   assert.deepEqual(
     [old.code, old.stderr],
-    [1, `zerohop needs Node 20.19 or later, except 21 to 22.2; this is ${process.version}\n`],
+    [1, `zerohop needs Node 26 or later; this is ${process.version}\n`],
   );
 });

@@ -1,14 +1,6 @@
 /** Files without a name, which any thread can use by their descriptors. Reads and writes block. */
 
-import {
-  close,
-  openSync,
-  readSync,
-  type StatsFs,
-  statfsSync,
-  unlinkSync,
-  writeSync,
-} from "node:fs";
+import { close, openSync, readSync, statfsSync, unlinkSync, writeSync } from "node:fs";
 import { fromBinary } from "../../base/bytes.ts";
 import { randomHex } from "../entropy.ts";
 
@@ -62,8 +54,8 @@ function closeScratch(file: number): void {
 
 function freeBytes(folder: string): number {
   try {
-    // Free blocks count in `frsize`, which older versions of Node do not report.
-    const stats: StatsFs & { frsize?: number } = statfsSync(fromBinary(folder));
+    // Free blocks count in `frsize`, which early versions of Node 26 do not report.
+    const stats = statfsSync(fromBinary(folder));
     return stats.bavail * (stats.frsize ?? stats.bsize);
   } catch {
     return Number.POSITIVE_INFINITY;

@@ -2,15 +2,13 @@
 import { existsSync } from "node:fs";
 import { isLookingUp } from "../resolver.ts";
 
-type Execve = (file: string, words: readonly string[], env: object) => never;
-
 /**
  * If a lookup is in flight at exit, replaces the process by one that only exits with the same
- * status. Call this after all other exit handlers are registered. Node 20 cannot do it, and waits.
+ * status. Call this after all other exit handlers are registered.
  */
 export function exitDespiteLookups(): void {
   process.on("exit", (code) => {
-    const { execve, execPath } = process as { execve?: Execve; execPath: string };
+    const { execve, execPath } = process;
     if (execve === undefined || !isLookingUp() || !existsSync(execPath)) return;
     try {
       execve(execPath, [execPath, "-e", `process.exitCode = ${code}`], {

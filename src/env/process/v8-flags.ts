@@ -31,10 +31,10 @@ function tiering(): string[] {
   ];
 }
 
-/** Earlier versions of Node leave it off. */
+/** Some builds of Node lack it. */
 function hasMaglev(): boolean {
   const { v8_enable_maglev: isBuiltIn } = process.config.variables as { v8_enable_maglev?: number };
-  return isBuiltIn === 1 && Number.parseInt(process.versions.node, 10) >= 24;
+  return isBuiltIn === 1;
 }
 
 /**
@@ -53,8 +53,6 @@ export function holdTurboFan(isOn: boolean): void {
   const { turboFanHeld } = processWide();
   if (turboFanHeld[0] === Number(isOn)) return;
   Atomics.store(turboFanHeld, 0, Number(isOn));
-  // Node 20 lacks the flag.
-  if (Number.parseInt(process.versions.node, 10) < 22) return;
   // Another thread may change the word meanwhile, and set its flag before this one does.
   for (let set = -1; set !== Atomics.load(turboFanHeld, 0);) {
     set = Atomics.load(turboFanHeld, 0);

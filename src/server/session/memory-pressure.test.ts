@@ -765,7 +765,7 @@ for (const [maxmemoryMb, leftMb, admitted, keepsFreedMemory = false] of [
   [150, 48, 512, true],
   [56, 1, 1024, true],
 ] as const) {
-  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free, up to ${admitted} TLS clients fit${keepsFreedMemory ? " before Node 26" : ""}`, () => {
+  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free, up to ${admitted} TLS clients fit${keepsFreedMemory ? " without node:ffi" : ""}`, () => {
     const { admin, leave, server } = resizedServer(maxmemoryMb, keepsFreedMemory);
     leave(leftMb);
     admin.link.destroy();
@@ -800,7 +800,7 @@ for (const [maxmemoryMb, keepsFreedMemory, leftMb, isReadOn] of [
   [90, true, 95, true],
   [90, true, 60, false],
 ] as const) {
-  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free${keepsFreedMemory ? " before Node 26" : ""}, a pipeline is ${isReadOn ? "read on at once" : "paused"}`, () => {
+  test(`with maxmemory ${maxmemoryMb}mb and ${leftMb} MiB free${keepsFreedMemory ? " without node:ffi" : ""}, a pipeline is ${isReadOn ? "read on at once" : "paused"}`, () => {
     const { crowd, leave, server } = resizedServer(maxmemoryMb, keepsFreedMemory);
     const [sender, ...others] = crowd(6);
     for (const other of others) askWithoutReading(other, 60);

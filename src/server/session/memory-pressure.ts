@@ -228,7 +228,7 @@ export class MemoryPressure {
     this.fullSinceMs = areBuffersFull ? (this.fullSinceMs ?? this.stalls.nowMs) : null;
     const isWanted = wantedBytes > 0 && spareBytes < wantedBytes && awaitedBytes > 0;
     const isFull = areBuffersFull || isWanted;
-    // Before Node 26, freed buffers stay resident, so they must not take the room of future keys.
+    // Without ffi, freed buffers stay resident, so they must not take the room of future keys.
     const room = free - this.futureKeysBytes;
     const isTight = buffers > CAUSE_BYTES && (room < this.tightAt || spareBytes < 0);
     this.level = isFull ? "full" : isTight ? "tight" : "none";
@@ -383,8 +383,8 @@ export class MemoryPressure {
   }
 
   /**
-   * Beyond the sizing rule, a reserve must be free too, or idle connections take all memory. On
-   * Node 24, crowds 209 and 228 kill a server without the reads, and crowd 217 without the keys.
+   * Beyond the sizing rule, a reserve must be free too, or idle connections take all memory. Where
+   * freed buffers stay resident, crowds 209 and 228 need the reads, and crowd 217 the keys.
    */
   hasRoomForConnection(): boolean {
     const { budget, memory } = this;

@@ -56,7 +56,6 @@ export type UnixEndpoint = {
 type SocketName = { address?: string; port?: number };
 
 type TcpHandle = ListeningHandle & {
-  /** Node 20 ignores the flags. */
   bind(address: string, port: number, flags: number): number;
   bind6(address: string, port: number, flags: number): number;
   getsockname(name: SocketName): number;
