@@ -58,7 +58,7 @@ function replaceIfChanged(path: string, content: Uint8Array, executable: boolean
   renameSync(fresh, path);
 }
 
-/** An older Node would fail later, and less clearly. Bun and Deno report the Node that they match. */
+/** An older Node would fail later, and less clearly. Bun and Deno report a version of Node too. */
 function nodeCheck(entry: Entry): string {
   const text = "'zerohop needs Node 26 or later; this is ' + process.version";
   const refusal =

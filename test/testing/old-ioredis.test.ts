@@ -14,7 +14,9 @@ const copy = path.join(folder, "node_modules/ioredis");
 
 before(async () => {
   await copyPackage(path.join(folder, "node_modules/zerohop"));
-  cpSync(path.join(MODULES, "ioredis"), copy, { recursive: true });
+  const original = path.join(MODULES, "ioredis");
+  const filter = (file: string) => file !== path.join(original, "node_modules");
+  cpSync(original, copy, { recursive: true, filter });
   symlinkSync(MODULES, path.join(copy, "node_modules"));
 });
 
