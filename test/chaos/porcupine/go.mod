@@ -1,5 +1,5 @@
 module zerohop/linearizable
 
-go 1.22
+go 1.27.0
 
 require github.com/anishathalye/porcupine v1.3.1

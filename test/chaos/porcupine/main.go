@@ -5,7 +5,7 @@
 package main
 
 import (
-	"encoding/json"
+	"encoding/json/v2"
 	"fmt"
 	"log"
 	"os"
@@ -16,11 +16,11 @@ import (
 
 // An operation reads and then writes, in one step. Null stands for a register that it leaves alone.
 type operation struct {
-	Pair   string
-	Call   int64
-	Return int64
-	Read   [2]*int64
-	Write  [2]*int64
+	Pair   string    `json:"pair"`
+	Call   int64     `json:"call"`
+	Return int64     `json:"return"`
+	Read   [2]*int64 `json:"read"`
+	Write  [2]*int64 `json:"write"`
 }
 
 type registers [2]int64
@@ -40,7 +40,7 @@ func step(state, input, _ any) (bool, any) {
 
 func main() {
 	var all []operation
-	if err := json.NewDecoder(os.Stdin).Decode(&all); err != nil {
+	if err := json.UnmarshalRead(os.Stdin, &all, json.RejectUnknownMembers(true)); err != nil {
 		log.Fatal(err)
 	}
 	byPair := map[string][]porcupine.Operation{}
