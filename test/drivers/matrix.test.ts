@@ -1,11 +1,12 @@
 /**
  * Client libraries in cluster mode, through a reshard and a failover. Each driver takes a port,
  * sets and gets 20 keys in rounds, and prints a line a round: "ok", "wrong", or "error" and a text.
- * `npm run drivers` adds those that need python3, go and mvn, and fetches their libraries.
+ * `npm run drivers` adds those that need Python 3.15, Go 1.27, Java 25 and Maven 3.10, and fetches
+ * their libraries.
  */
 import assert from "node:assert/strict";
 import { execSync, spawn } from "node:child_process";
-import { cpSync } from "node:fs";
+import { cpSync, rmSync } from "node:fs";
 import path from "node:path";
 import { createInterface } from "node:readline";
 import { type TestContext, test } from "node:test";
@@ -26,14 +27,14 @@ import type { Server } from "../support/servers.ts";
 type Driver = { name: string; command: readonly string[]; folder?: string; prepare?: string };
 
 const SCRIPT = fileURLToPath(new URL("driver.js", import.meta.url));
-const JAVA = ["java", "-cp", "target/dependency/*", "Driver.java"];
+const JAVA = ["java", "--source", "25", "-cp", "target/dependency/*", "Driver.java"];
 const DRIVERS: readonly Driver[] = [
   { name: "ioredis", command: [process.execPath, SCRIPT, "ioredis"] },
   { name: "node-redis", command: [process.execPath, SCRIPT, "node-redis"] },
   {
     name: "redis-py",
     folder: "python",
-    prepare: "python3 -m venv venv && venv/bin/pip install -qr requirements.txt",
+    prepare: "python3.15 -m venv venv && venv/bin/pip install -qr requirements.txt",
     command: ["venv/bin/python", "driver.py"],
   },
   {
@@ -45,7 +46,7 @@ const DRIVERS: readonly Driver[] = [
   {
     name: "Jedis",
     folder: "java",
-    prepare: "mvn -q dependency:copy-dependencies",
+    prepare: "mvn -q validate dependency:copy-dependencies",
     command: [...JAVA, "jedis"],
   },
   { name: "Lettuce", folder: "java", command: [...JAVA, "lettuce"] },
@@ -85,6 +86,8 @@ test("drivers go on through moves of slots and a crash", {
 }, async (t) => {
   for (const driver of DRIVERS) {
     if (driver.prepare === undefined) continue;
+    // The jars of an earlier version would stay on the class path.
+    rmSync(folderOf(driver), { recursive: true, force: true });
     cpSync(path.join(repositoryRoot, "test/drivers", driver.folder!), folderOf(driver), {
       recursive: true,
     });

@@ -11,7 +11,7 @@ import (
 )
 
 func round(client *redis.ClusterClient, value string) string {
-	for n := 0; n < 20; n++ {
+	for n := range 20 {
 		key := fmt.Sprintf("{%d}go", n)
 		if err := client.Set(context.Background(), key, value, 0).Err(); err != nil {
 			return "error " + err.Error()
