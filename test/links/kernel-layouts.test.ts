@@ -19,11 +19,11 @@ function compile(facts: readonly [string, number][]): string {
       "linux/time_types",
     ].map((name) => `#include <${name}.h>`),
     ...facts.map(([what, value]) => {
-      const check = `_Static_assert(${what} == ${value}, "${what}");`;
+      const check = `static_assert(${what} == ${value}, "${what}");`;
       return what in NEWER_KERNEL ? `#ifdef ${what}\n${check}\n#endif` : check;
     }),
   ];
-  const words = ["-x", "c", "-D_GNU_SOURCE", "-fsyntax-only", "-"];
+  const words = ["-x", "c", "-std=c23", "-D_GNU_SOURCE", "-fsyntax-only", "-"];
   return spawnSync(requireTool("cc"), words, { input: lines.join("\n"), encoding: "utf8" }).stderr;
 }
 
