@@ -58,7 +58,7 @@ function replaceIfChanged(path: string, content: Uint8Array, executable: boolean
   renameSync(fresh, path);
 }
 
-/** An older Node would fail later, and less clearly. Bun and Deno report a version of Node too. */
+/** An older Node would fail later, and less clearly. Bun and Deno only imitate a version. */
 function nodeCheck(entry: Entry): string {
   const text = "'zerohop needs Node 26 or later; this is ' + process.version";
   const refusal =
@@ -66,7 +66,9 @@ function nodeCheck(entry: Entry): string {
       ? `throw new Error(${text});`
       : `console.error(${text}); process.exit(1);`;
   const browser = "throw new Error('zerohop needs Node: it cannot run in a browser');";
-  return `if (typeof process === 'undefined') { ${browser} } if (!(parseInt(process.versions?.node) >= 26)) { ${refusal} }`;
+  const isSupported =
+    "process.versions?.bun || process.versions?.deno || parseInt(process.versions?.node) >= 26";
+  return `if (typeof process === 'undefined') { ${browser} } if (!(${isSupported})) { ${refusal} }`;
 }
 
 /** What goes before a bundle: CommonJS packages inside one ask for Node's modules by `require`. */

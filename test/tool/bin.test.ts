@@ -19,4 +19,8 @@ test("help and version load nothing, and an old Node gets one line", async (t) =
     [old.code, old.stderr],
     [1, `zerohop needs Node 26 or later; this is ${process.version}\n`],
   );
+  for (const runtime of ["bun", "deno"]) {
+    const other = `${older}; process.versions.${runtime} = "1"; process.argv.push("", "-v")`;
+    assert.match((await node("-e", `${other}; import('./main.mjs')`)).stdout, /^ZeroHop server/);
+  }
 });
