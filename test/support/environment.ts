@@ -162,6 +162,5 @@ function findRoot(from: string): string {
 
 /** Words for Node that let a program read files and nothing else. */
 export function restricted(): string[] {
-  const isStable = process.allowedNodeEnvironmentFlags.has("--permission");
-  return [isStable ? "--permission" : "--experimental-permission", "--allow-fs-read=*"];
+  return ["--permission", "--allow-fs-read=*"];
 }
