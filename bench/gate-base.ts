@@ -17,7 +17,9 @@ export interface Ran {
 }
 
 function runTool(cwd: string, command: string, ...args: readonly string[]): Ran {
-  const ran = spawnSync(command, args, { cwd, encoding: "utf8", maxBuffer: 1 << 26 });
+  // The test runner keeps the extra certificates under another name.
+  const env = { NODE_EXTRA_CA_CERTS: process.env["ZEROHOP_NPM_CA_CERTS"], ...process.env };
+  const ran = spawnSync(command, args, { cwd, encoding: "utf8", env, maxBuffer: 1 << 26 });
   return { ok: ran.status === 0, stdout: ran.stdout ?? "", stderr: ran.stderr ?? "" };
 }
 

@@ -91,7 +91,10 @@ export function launchOf(
   const env = { ...path, ...process.env, ...setting.environment };
   if (setting.node !== undefined) env["PATH"] = `${dirname(node)}${delimiter}${env["PATH"]}`;
   // With it Node reads all root certificates at every start, and the tests start thousands of
-  // processes. Only long forms reach a registry.
-  if (env["ZEROHOP_LONG"] !== "1") delete env["NODE_EXTRA_CA_CERTS"];
+  // processes. Only long forms reach a registry, and the npm that installs an earlier release.
+  if (env["ZEROHOP_LONG"] !== "1") {
+    env["ZEROHOP_NPM_CA_CERTS"] ??= env["NODE_EXTRA_CA_CERTS"];
+    delete env["NODE_EXTRA_CA_CERTS"];
+  }
   return { node, env };
 }
