@@ -9,7 +9,7 @@ import { say, text, until } from "../threads/support.ts";
 
 /** What commands, clients, scripts, snapshots or replicas of the warm-up would change. */
 const TRACES =
-  /^(?:db\d+|keyspace_\w+|e\w+ed_keys|total_(?:connections_received|error_replies)|connected_\w+|number_of_cached_scripts|rdb_(?:saves|changes\w+)|aof_rewrites|sync_full|threads_running):.*|^cmdstat_(?!ping|select)[^,]+/gm;
+  /^(?:db\d+|keyspace_\w+|e\w+ed_keys|total_(?:connections_received|error_replies)|connected_\w+|number_of_cached_scripts|rdb_(?:saves|changes\w+)|aof_rewrites|sync_full):.*|^cmdstat_(?!ping|select)[^,]+/gm;
 
 async function start(t: TestContext, options: Options, environment = {}): Promise<Server> {
   const all = { "enable-debug-command": "yes", "warm-up": "yes", ...options };
@@ -47,6 +47,8 @@ test(
     const warm = await start(t, following);
     await untilWarm(warm);
     const state = await stateOf(warm);
+    // Not compared: on a busy machine, the cold one may have started a spare thread.
+    assert.match(await text(await warm.connect(), "INFO", "ALL"), /^threads_running:1\r/m);
     assert.deepEqual(state, await stateOf(cold));
     assert.equal(state.digest, await text(client, "DEBUG", "DIGEST"));
     assert.ok(state.statistics!.length > 10);
