@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { Feed } from "../../src/replication/filtered/feed.ts";
+import { FilteredReplica } from "../../src/replication/filtered/filtered-replica.ts";
 import { unlinked } from "../nodes/checks.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import { expectMark } from "./expect-mark.ts";
@@ -170,6 +171,31 @@ test("a fallback is heard once, and so is the writer after its return", () => {
   sent.push(...publishAll(writer, "p:1", "back"));
   stage.time.run(1500);
   for (const heard of ears) assert.deepEqual(heard(), sent);
+});
+
+test("a stream that lags behind its source's restart repeats no message", (t) => {
+  expectMark(t, "a second stream brings the same message");
+  const { servers, stage, untilWrites } = scoped("p:=n2|n3, q:=n2|n3");
+  const [reader, writer] = servers;
+  const heard = listen(reader);
+  type Applying = { plan: { name: string }; runFrames(): boolean };
+  const replicas = FilteredReplica.prototype as unknown as Applying;
+  const { runFrames } = replicas;
+  const { mock } = t.mock.method(replicas, "runFrames", function (this: Applying) {
+    return !this.plan.name.startsWith("n1/2/") && runFrames.call(this);
+  });
+  writer.ask("PUBLISH", "news", "before");
+  stage.time.run(1300);
+  writer.kill();
+  writer.start();
+  untilWrites(writer, "p:");
+  stage.time.run(500);
+  writer.ask("PUBLISH", "news", "after");
+  stage.time.run(100);
+  assert.deepEqual(heard(), ["before", "after"]);
+  mock.restore();
+  stage.time.run(3000);
+  assert.deepEqual(heard(), ["before", "after"]);
 });
 
 test("a link that breaks between two frames loses no message, and none comes early", (t) => {

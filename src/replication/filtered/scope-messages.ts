@@ -2,7 +2,7 @@
  * Publishes here what clients have published on the members whose scopes this one follows.
  *
  * Every stream from a member carries all of that member's messages, since any of them may end when
- * a scope moves. A message is known by its offset in the member's log, so it is published once. It
+ * a scope moves. A message is known by its log's ID and its offset there, so it is published once. It
  * waits until all those streams have passed it, so that a subscriber can read the earlier writes.
  */
 import { latin1 } from "../../base/bytes.ts";
@@ -14,9 +14,12 @@ import { ApplySession } from "../../journal/replay/apply-session.ts";
 const LF = 10;
 /** The longest that a stalled stream delays the messages that another has brought. */
 const WAIT_MS = 1000;
+/** Each start of a member begins a log. A stream that lags may still bring frames of an earlier one. */
+const LOGS_MAX = 64;
 
 /** A command that has yet to run, from `start` to `end` in its frame. */
 type Message = {
+  readonly id: string;
   readonly offset: number;
   readonly dueMs: number;
   readonly frame: Uint8Array;
@@ -29,9 +32,8 @@ export class ScopeMessages {
   private readonly parts: JournalDeps;
   private readonly leastOffsetIn: (id: string) => number;
   private applier: LogApplier;
-  /** The member's log, and the offset of the last message taken from it. */
-  private id = "";
-  private offset = -1;
+  /** The offset of the last message taken from each of the member's logs, by its ID. */
+  private readonly offsets: Map<string, number> = new Map();
   private readonly waiting: Message[] = [];
 
   /** `leastOffsetIn` gives the offset of the slowest stream from a log, or Infinity for none. */
@@ -53,7 +55,7 @@ export class ScopeMessages {
 
   /** Takes the body of a +MESSAGES frame (filter.ts) from the log with this ID. */
   take(id: string, frame: Uint8Array): void {
-    if (id !== this.id) [this.id, this.offset] = [id, -1];
+    const { offsets } = this;
     const dueMs = this.nowMs + WAIT_MS;
     for (let at = 0; at < frame.length;) {
       const start = frame.indexOf(LF, at) + 1;
@@ -61,12 +63,13 @@ export class ScopeMessages {
       const end = start + bytes;
       if (!Number.isSafeInteger(end) || end <= start || end > frame.length) return;
       at = end;
-      if (offset <= this.offset) {
+      if (offset <= (offsets.get(id) ?? -1)) {
         mark("a second stream brings the same message");
         continue;
       }
-      this.offset = offset;
-      this.waiting.push({ offset, dueMs, frame, start, end });
+      offsets.set(id, offset);
+      if (offsets.size > LOGS_MAX) offsets.delete(offsets.keys().next().value!);
+      this.waiting.push({ id, offset, dueMs, frame, start, end });
     }
   }
 
@@ -74,9 +77,10 @@ export class ScopeMessages {
   publish(): void {
     const { waiting } = this;
     if (waiting.length === 0) return;
-    const [reached, nowMs] = [this.leastOffsetIn(this.id), this.nowMs];
-    let count = 0;
+    const { nowMs } = this;
+    let [id, reached, count] = ["", 0, 0];
     for (const message of waiting) {
+      if (message.id !== id) [id, reached] = [message.id, this.leastOffsetIn(message.id)];
       if ((message.offset > reached && message.dueMs > nowMs) || !this.run(message)) break;
       count++;
     }
