@@ -35,8 +35,15 @@ export function isDisputedEntry(pack: Uint8Array, at: number): boolean {
   return pack[at] === LONG_TEXT && DISPUTED_SIZES.includes(sizeAt(pack, at));
 }
 
-/** Adds or strips the padding of a listpack's back-lengths. Returns `pack` if nothing changes. */
-export function withBackLengths(pack: Uint8Array, isPadded: boolean): Uint8Array {
+/**
+ * Adds or strips the padding of a listpack's back-lengths. Returns `pack` if nothing changes. To
+ * pad a listpack in place, `roomFor` returns a longer view that starts where it does.
+ */
+export function withBackLengths(
+  pack: Uint8Array,
+  isPadded: boolean,
+  roomFor: (bytes: number) => Uint8Array = (bytes) => new Uint8Array(bytes),
+): Uint8Array {
   if (pack.length < DISPUTED_BYTES_MIN) return pack;
   const places: number[] = [];
   for (let at = LISTPACK_HEADER_BYTES; at < pack.length && pack[at] !== LISTPACK_END;) {
@@ -49,16 +56,22 @@ export function withBackLengths(pack: Uint8Array, isPadded: boolean): Uint8Array
     at += Math.ceil((32 - Math.clz32(size)) / 7);
   }
   if (places.length === 0) return pack;
-  const other = new Uint8Array(pack.length + (isPadded ? places.length : -places.length));
-  let [from, to] = [0, 0];
-  for (const place of [...places, pack.length]) {
-    other.set(pack.subarray(from, place), to);
-    to += place - from + (isPadded ? 1 : 0);
-    from = place + (isPadded ? 0 : 1);
+  const step = isPadded ? 1 : -1;
+  const other = roomFor(pack.length + step * places.length);
+  // Back to front, so that padding in place overwrites nothing that has yet to move.
+  let end = pack.length;
+  for (let n = places.length; n > 0; n--) {
+    const place = places[n - 1]!;
+    const from = isPadded ? place : place + 1;
+    const to = from + step * n;
+    other.set(pack.subarray(from, end), to);
+    if (isPadded) other[to - 1] = 0;
+    // The high bit is set in every byte of a size but the first.
+    other[to]! ^= 0x80;
+    end = place;
   }
-  // The high bit is set in every byte of a size but the first.
-  for (const [n, place] of places.entries()) other[isPadded ? place + n + 1 : place - n]! ^= 0x80;
-  new DataView(other.buffer).setUint32(0, other.length, true);
+  other.set(pack.subarray(0, end));
+  new DataView(other.buffer, other.byteOffset).setUint32(0, other.length, true);
   return other;
 }
 

@@ -61,7 +61,10 @@ export class RdbReader implements ViewedRange {
   problem: "none" | "short" | "bad" | "full" = "none";
   /** Whether to validate skipped data. That is unnecessary if it will be read later. */
   checksSkipped = true;
-  /** If set, `element` takes long strings from this map, by offset, instead of reading them. */
+  /**
+   * If set, `element` takes long strings from this map, by offset, instead of reading them. Each
+   * has room to grow by the padding of a listpack.
+   */
   longStrings: ReadonlyMap<number, ViewedRange> | null = null;
   /** Offset of a string missing from `longStrings`, which makes the input "short"; or -1. */
   longAt = -1;
@@ -291,7 +294,16 @@ export class RdbReader implements ViewedRange {
   }
 
   private padListpack(): void {
-    const pack = this.source.subarray(this.start, this.end);
+    const { source, start } = this;
+    const pack = source.subarray(start, this.end);
+    const long = this.longStrings
+      ?.values()
+      .find((one) => one.source === source && one.start === start);
+    if (long !== undefined) {
+      const padded = withBackLengths(pack, true, (bytes) => source.subarray(start, start + bytes));
+      this.end = long.end = start + padded.length;
+      return;
+    }
     const padded = withBackLengths(pack, true);
     if (padded === pack) return;
     this.source = padded;

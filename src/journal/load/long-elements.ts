@@ -5,6 +5,7 @@
  * reader stops at a long string, which is then decoded into the heap as its bytes arrive.
  * Afterwards the element is read again, from a copy in which one byte stands for that string.
  */
+import { assert } from "../../base/assert.ts";
 import type { ViewedRange } from "../../base/byte-range.ts";
 import { bigStart, makeBigBlock } from "../../keyspace/values/big-string.ts";
 import {
@@ -18,11 +19,17 @@ import {
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import type { StagedString } from "../../memory/staged-strings.ts";
+import { DISPUTED_BYTES_MIN } from "../../rdb/back-lengths.ts";
 import { PartialString } from "../../rdb/partial-string.ts";
 import { RdbReader } from "../../rdb/reader.ts";
+import { STRING_MAX } from "../../rdb/strings.ts";
 
-/** Room beside a string: for an element's header and value, and for a JSON document's table. */
+/**
+ * Room beside a string: for an element's header and value, for a JSON document's table, and for
+ * the padding of a listpack.
+ */
 const SPARE_BYTES: number = 1 << 17;
+assert(SPARE_BYTES > STRING_MAX / DISPUTED_BYTES_MIN, "a listpack has no room for its padding");
 const SPARE_SHARE = 16;
 const NO_BYTES = new Uint8Array(0);
 

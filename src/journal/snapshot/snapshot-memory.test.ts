@@ -81,34 +81,46 @@ const VALUES: Record<string, string[]> = {
   "a JSON document": ['JSON.SET k . {"a":[1],"b":"$"}', "JSON.ARRAPPEND k .a 22", "JSON.DEL k .b"],
 };
 
-function longText(random: Random): string {
+function longText(random: Random, length: number): string {
   const letters = Array.from({ length: 9000 }, () => random.pick([..."abcd"])).join("");
-  // Servers disagree about the listpack entry of the first length.
-  return "".padEnd(random.pick([2_097_146, 2 * MIB + random.below(SPAN_BYTES)]), letters);
+  return "".padEnd(length, letters);
 }
+
+/** Servers disagree about the listpack entry of a text of this length. */
+const DISPUTED_LENGTH = 2_097_146;
 
 for (const [title, lines] of Object.entries(VALUES)) {
   const seed = testSeed(title.length);
   test(`${title} is saved and loaded without a copy (${seedText(seed)})`, () => {
     const random = new Random(seed);
-    const [t, text] = [newStore(), longText(random)];
-    if (random.chance(0.5)) t.store.rdbFormat.version = VALKEY_VERSION;
-    const run = (line: string): void => {
-      const words = line.split(" ").map((word) => word.replace("$", text));
-      assert.doesNotMatch(t.call(...words), /^-/);
-    };
-    lines.slice(0, -1).forEach(run);
-    const [digest, spans] = [digestOf(t), spansWith(t, MIB)];
-    const compressed = fileOf(t, (to) => saveAll(t.store, to, () => {}));
-    const changes = lines.slice(-1);
-    const plain = snapshotOf(t, (to) => to.length > STEP_BYTES && changes.splice(0).forEach(run));
-    assert.equal(changes.length, 0);
-    const piece = () => random.pick([3, 50_000, 200_000]);
-    for (const file of [compressed, plain])
-      assert.equal(digestOf(load(file, spans, piece)), digest);
-    assert.equal(load(plain.subarray(0, MIB), spans, piece).heap.control[H_LARGE_UNITS], 0);
+    for (const length of [DISPUTED_LENGTH, 2 * MIB + random.below(SPAN_BYTES)]) {
+      const [t, text] = [newStore(), longText(random, length)];
+      if (random.chance(0.5)) t.store.rdbFormat.version = VALKEY_VERSION;
+      const run = (line: string): void => {
+        const words = line.split(" ").map((word) => word.replace("$", text));
+        assert.doesNotMatch(t.call(...words), /^-/);
+      };
+      lines.slice(0, -1).forEach(run);
+      const [digest, spans] = [digestOf(t), spansWith(t, MIB)];
+      const compressed = fileOf(t, (to) => saveAll(t.store, to, () => {}));
+      const changes = lines.slice(-1);
+      const plain = snapshotOf(t, (to) => to.length > STEP_BYTES && changes.splice(0).forEach(run));
+      assert.equal(changes.length, 0);
+      const piece = () => random.pick([3, 50_000, 200_000]);
+      for (const file of [compressed, plain])
+        assert.equal(digestOf(load(file, spans, piece)), digest);
+      assert.equal(load(plain.subarray(0, MIB), spans, piece).heap.control[H_LARGE_UNITS], 0);
+    }
   });
 }
+
+test("a stream entry with several texts of disputed lengths is loaded without a copy", () => {
+  const t = newStore();
+  const texts = [16_378, DISPUTED_LENGTH, 16_378, 100].map((length) => "".padEnd(length, "abc"));
+  t.call("XADD", "k", "1", ...texts.flatMap((text, i) => [`f${i}`, text]));
+  const file = snapshotOf(t, () => {});
+  assert.equal(digestOf(load(file, spansWith(t, MIB), () => 100_000)), digestOf(t));
+});
 
 test("a stream entry of many long values needs room for one more of them", () => {
   const t = newStore();
