@@ -168,3 +168,14 @@ test("zerohop cluster keeps its data, and cli, console and backup work on it", a
     assert.deepEqual(await closed, [0, null]);
   }
 });
+
+test("zerohop run starts a script, and a built-in command through the shell", async (t) => {
+  const script = path.join(folder(t), isWindows ? "show.cmd" : "show");
+  const echo = isWindows ? "echo %REDIS_URL%" : "echo $REDIS_URL";
+  writeFileSync(script, isWindows ? `@${echo}\r\n` : `#!/bin/sh\n${echo}\n`, { mode: 0o755 });
+  for (const command of [[script], isWindows ? ["cmd", "/c", echo] : ["sh", "-c", echo]]) {
+    const run = await runZeroHop(["run", "--", ...command]);
+    assert.match(run.stdout, /^redis:\/\/\S+\s*$/, run.stderr);
+    assert.equal(run.code, 0);
+  }
+});
