@@ -67,7 +67,8 @@ export function makeConversation(random: Random): Conversation {
     bytes += inline ? `${words.join(" ")}\r\n` : encodeCommand(words).toString("latin1");
   }
   for (let damage = random.below(4); damage > 0; damage--) bytes = spoil(bytes, random);
-  return { bytes, requests };
+  // Damage can cut REPLACE down to REPL, a command that Redis lacks.
+  return /\brepl\b/i.test(bytes) ? makeConversation(random) : { bytes, requests };
 }
 
 /** Bytes that never were a request. */
