@@ -2,7 +2,7 @@
  * Publishes here what clients have published on the members whose scopes this one follows.
  *
  * Every stream from a member carries all of that member's messages, since any of them may end when
- * a scope moves. A message is known by its log's ID and its offset there, so it is published once. It
+ * a scope moves. A message is known by its log's ID and its offset, so it is published once. It
  * waits until all those streams have passed it, so that a subscriber can read the earlier writes.
  */
 import { latin1 } from "../../base/bytes.ts";
@@ -14,7 +14,7 @@ import { ApplySession } from "../../journal/replay/apply-session.ts";
 const LF = 10;
 /** The longest that a stalled stream delays the messages that another has brought. */
 const WAIT_MS = 1000;
-/** Each start of a member begins a log. A stream that lags may still bring frames of an earlier one. */
+/** Each start of a member begins a log. A stream that lags may still read an earlier one. */
 const LOGS_MAX = 64;
 
 /** A command that has yet to run, from `start` to `end` in its frame. */
