@@ -39,9 +39,12 @@ const OURS_ONLY = ["threads", "shards", "memory-chunk"];
 
 const running = new Set<ChildProcess>();
 const connected = new Set<RespClient>();
+/** The servers that no test has ended. After a failure, their logs may name its cause. */
+const abandoned = new Set<Server>();
 
 // What a failed test leaves behind would keep the process, and with it the run, from ending.
 after(() => {
+  for (const server of abandoned) process.stderr.write(`${server.describe()}\n`);
   for (const client of connected) client.close();
   for (const child of running) child.kill("SIGKILL");
 });
@@ -72,6 +75,7 @@ export class Server {
       this.#exit = exit;
       return exit;
     });
+    abandoned.add(this);
   }
 
   get pid(): number {
@@ -118,6 +122,7 @@ export class Server {
 
   /** Ends the server as an operator would and checks that it went well. */
   async stop(): Promise<void> {
+    abandoned.delete(this);
     for (const client of this.#clients) client.close();
     const early = this.#exit;
     this.#signal("SIGTERM");
@@ -132,6 +137,7 @@ export class Server {
 
   /** For a server that the test itself brings to an end. */
   async end(signal: NodeJS.Signals | undefined, limitMs: number = STOP_LIMIT_MS): Promise<Exit> {
+    abandoned.delete(this);
     if (signal !== undefined) this.#signal(signal);
     const inTime = await within(this.exited, limitMs);
     if (!inTime) this.child.kill("SIGKILL");
@@ -148,6 +154,15 @@ export class Server {
     if (isWindows && signal === "SIGTERM" && stdin?.writable)
       stdin.on("error", () => undefined).end();
     else this.child.kill(signal);
+  }
+
+  describe(): string {
+    const exit = this.#exit;
+    const state =
+      exit === undefined
+        ? `still runs\n${this.output().slice(-4000)}`
+        : `ended: ${this.#tail(exit)}`;
+    return `server ${this.pid} ${state}`;
   }
 
   #tail(exit: Exit): string {
