@@ -140,6 +140,7 @@ export class SessionMoves {
     const { clients, controlLog } = this.context;
     const { id, link, output } = session;
     if (!pipe.hasRoom || !mayStopToMove(session) || output.isHolding) return false;
+    assert(this.host.sessions.get(id) === session, "a session is offered twice");
     const unread = link.detach!();
     if (unread === null) return false;
     this.context.countFor(session.ownerPort);
