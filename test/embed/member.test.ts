@@ -1,11 +1,15 @@
 /**
  * A billing writer inside an application, a server as its fallback, and a store that only reads.
+ *
+ * A store renews its lease on the event loop. So a long series of calls lets the loop turn, or it
+ * would outlast the lease on a busy machine.
  */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, rmSync } from "node:fs";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { open, type Store, StoreError, type StoreOptions } from "../../src/entries/index.ts";
 import { type Member, planTrio } from "../quorum/members.ts";
 import { until } from "../replication/support.ts";
@@ -64,8 +68,10 @@ test("the writer dies, the fallback takes over, the writer returns", async (t) =
   await fallback.untilSays("DEL billing:x", `-MISDIRECTED writer is ${billing.address}`);
   await untilGives(() => reader.get("billing:n"), "3");
   // Some of these are answered within the turn that a call gives to the journal.
-  for (let n = 0; n < 200; n++)
+  for (let n = 0; n < 200; n++) {
     assert.equal((writer.call("QUORUM", "MEMBERS") as unknown[]).length, 3);
+    if (n % 20 === 19) await setImmediate();
+  }
 
   assert.equal(await writer.callAsync("MOVE-SCOPE", "billing:", "FROM", "a", "TO", "c"), "OK");
   await untilGives(() => reader.incr("billing:n"), 4);
@@ -100,8 +106,11 @@ test("close() lets a follower catch up with a large flush", async (t) => {
   owner = store;
   await b.start();
   await untilGives(() => store.mset({ k: "1", "billing:n": "1" }), "OK");
-  store.call("DEBUG", "POPULATE", 10_001);
-  store.db(1).call("DEBUG", "POPULATE", 10_000, "billing");
+  for (let n = 0; n < 10; n++) {
+    store.call("DEBUG", "POPULATE", 1001, `key:${n}`);
+    store.db(1).call("DEBUG", "POPULATE", 1000, `billing:${n}`);
+    await setImmediate();
+  }
   assert.equal(await store.callAsync("WAIT", 1, 0), 1);
   store.call("FLUSHDB");
   store.set("billing:n", "2");
@@ -116,7 +125,10 @@ const FLUSHER = `
   const timer = setInterval(async () => {
     try { store.mset({ k: "1", "billing:n": "1" }); } catch { return; }
     clearInterval(timer);
-    store.call("DEBUG", "POPULATE", 10001, "billing");
+    for (let n = 0; n < 10; n++) {
+      store.call("DEBUG", "POPULATE", 1001, "billing:" + n);
+      await new Promise(setImmediate);
+    }
     await store.callAsync("WAIT", 1, 0);
     store.call(...process.argv[2].split(" "));
     store.set("billing:n", "2");
