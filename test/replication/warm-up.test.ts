@@ -44,18 +44,11 @@ test(
     await text(client, "DEBUG", "POPULATE", "1000");
     const following = { replicaof: ["127.0.0.1", primary.port], appendonly: "yes" };
     const cold = await start(t, { ...following, "warm-up": "no" });
-    // On a busy machine, any server may stall and start a spare thread. A warm-up that starts one
-    // would do so in every attempt.
-    const warmOnOneThread = async (attempts: number): ReturnType<typeof stateOf> => {
-      const warm = await start(t, following);
-      await untilWarm(warm);
-      const state = await stateOf(warm);
-      const threads = await text(await warm.connect(), "INFO", "threads");
-      if (/^threads_running:1\r/m.test(threads)) return state;
-      assert.ok(attempts > 1, threads);
-      return warmOnOneThread(attempts - 1);
-    };
-    const state = await warmOnOneThread(3);
+    const warm = await start(t, following);
+    await untilWarm(warm);
+    const state = await stateOf(warm);
+    // Not compared: on a busy machine, the cold one may have started a spare thread.
+    assert.match(await text(await warm.connect(), "INFO", "ALL"), /^threads_running:1\r/m);
     assert.deepEqual(state, await stateOf(cold));
     assert.equal(state.digest, await text(client, "DEBUG", "DIGEST"));
     assert.ok(state.statistics!.length > 10);
