@@ -5,6 +5,7 @@ import type { Clock } from "../../../env/env.ts";
 import { H_SNAPSHOT } from "../../../memory/layout.ts";
 import { Stats } from "../../../observe/counters.ts";
 import { FileStatus } from "../../../observe/file-status.ts";
+import { ReplicationStatus } from "../../../observe/replication-status.ts";
 import { allRows } from "../../../observe/rows.ts";
 import { ThreadLoads } from "../../../observe/thread-loads.ts";
 import type { Placement } from "../accepting/acceptor.ts";
@@ -33,17 +34,19 @@ export class Balancer implements Placement {
   private readonly loads: ThreadLoads;
   private readonly stats: Stats;
   private readonly files: FileStatus;
+  private readonly replication: ReplicationStatus;
   private readonly control: Int32Array;
-  private before: { readonly atMs: number; readonly cpuMs: number };
+  private before: { readonly atMs: number; readonly cpuMs: number; readonly offset: number };
   private idleMs: number = Number.NaN;
 
   constructor(parts: BalancerParts) {
-    const { files, loads, owners, stats, threads } = parts.shared;
+    const { files, loads, owners, replication, stats, threads } = parts.shared;
     this.parts = parts;
     this.control = new Int32Array(parts.shared.control);
     this.loads = new ThreadLoads(loads);
     this.stats = new Stats(stats, allRows(threads, owners), threads);
     this.files = new FileStatus(files);
+    this.replication = new ReplicationStatus(replication);
     this.before = this.totals();
   }
 
@@ -64,7 +67,7 @@ export class Balancer implements Placement {
 
   private totals(): Balancer["before"] {
     const { clock, cpuMs } = this.parts;
-    return { atMs: clock.monotonicMs(), cpuMs: cpuMs() };
+    return { atMs: clock.monotonicMs(), cpuMs: cpuMs(), offset: this.replication.get("log_end") };
   }
 
   private sample(): Sample {
@@ -88,7 +91,7 @@ export class Balancer implements Placement {
       cpu,
       idleCores: (this.idleMs - idleMs) / ms,
       loadingBytes: isLoading ? Math.max(files.get("loading_bytes"), files.get("loaded_bytes")) : 0,
-      readsLog: isLoading || this.parts.isReplica(),
+      readsLog: isLoading || (this.parts.isReplica() && now.offset > before.offset),
       isSaving: Atomics.load(this.control, H_SNAPSHOT) !== 0,
     };
   }

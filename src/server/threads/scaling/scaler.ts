@@ -80,7 +80,7 @@ export type Sample = {
   readonly idleCores?: number;
   /** The size of the dataset that is being loaded, or 0. */
   readonly loadingBytes: number;
-  /** The server is loading or is a replica, so all threads can help the first one replay a log. */
+  /** The server is loading, or has applied some of its primary's log. All threads can help. */
   readonly readsLog: boolean;
   /** A snapshot is under way. */
   readonly isSaving?: boolean;
@@ -243,7 +243,7 @@ export class Scaler implements ScalingPolicy {
   }
 
   /** The number of threads needed for work other than the clients' load. */
-  private helpers({ loadingBytes, readsLog }: Sample, usable: readonly ThreadSample[]): number {
+  private helpers({ loadingBytes }: Sample, usable: readonly ThreadSample[]): number {
     const count = usable.length;
     // Add a thread if all stay stuck, so that new connections get an answer. If a connection
     // arrives sooner, the acceptor asks for the thread.
@@ -254,9 +254,9 @@ export class Scaler implements ScalingPolicy {
       const haveWork = threads.every(
         ({ load, thread }) => load >= (thread === 0 ? SATURATED : HELPING),
       );
-      return threads.length === count && haveWork;
+      return sample.readsLog && threads.length === count && haveWork;
     };
-    const forLog = readsLog && this.heldFor(GROW_AFTER, isReplaying) ? 2 * count : 1;
+    const forLog = this.heldFor(GROW_AFTER, isReplaying) ? 2 * count : 1;
     return Math.max(forLog, Math.ceil(loadingBytes / LOAD_BYTES_PER_THREAD));
   }
 
