@@ -13,6 +13,7 @@ import { clientLoopUse } from "../env/sockets/client-link.ts";
 import { collectGarbage, systemTimers, systemWaiting } from "../env/system.ts";
 import { budget, UNLIMITED } from "../lua/budget.ts";
 import type { ThreadContext } from "../server/context.ts";
+import { SAMPLE_MS } from "../server/threads/scaling/scaler.ts";
 import { exercise } from "./exercise.ts";
 import { ScratchSite } from "./scratch-site.ts";
 
@@ -31,6 +32,8 @@ const CREDIT_MS_MAX = 1;
 const SUSPENDED_MS = 100;
 /** V8 keeps unused hidden classes, and the closures in them, through two collections. */
 const COLLECTIONS = 3;
+/** A collection can fill a sample of the thread's load. This rest leaves a whole one idle. */
+const REST_MS: number = 3 * SAMPLE_MS;
 
 export class WarmUp {
   private state: "waiting" | "running" | "suspended" | "over" = "waiting";
@@ -117,12 +120,18 @@ export class WarmUp {
   private end(outcome: string): void {
     if (this.state === "over") return;
     this.state = "over";
-    this.context.log("notice", `Warm-up ${outcome}.`);
-    if (this.site === null) return;
-    this.site.close();
+    const collections = this.site === null ? 0 : COLLECTIONS;
+    this.site?.close();
     this.site = null;
-    const apartMs = SUSPENDED_MS / this.share;
-    for (let n = 1; n <= COLLECTIONS; n++) systemTimers.after(n * apartMs, freeScratchStores);
+    this.collect(collections, () => this.context.log("notice", `Warm-up ${outcome}.`));
+  }
+
+  private collect(times: number, done: () => void): void {
+    systemTimers.after(Math.max(REST_MS, SUSPENDED_MS / this.share), () => {
+      if (times === 0) return done();
+      freeScratchStores();
+      this.collect(times - 1, done);
+    });
   }
 }
 

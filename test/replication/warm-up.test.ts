@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { type TestContext, test } from "node:test";
+import { SAMPLE_MS } from "../../src/server/threads/scaling/scaler.ts";
 import { needsOurs } from "../support/environment.ts";
 import { onMachine } from "../support/machine.ts";
 import { type Options, type Server, startZeroHop } from "../support/servers.ts";
@@ -72,6 +73,31 @@ test("an idle cluster node warms up, and gains no slot, peer or key", needsOurs(
   const before = await state();
   await untilWarm(node);
   assert.deepEqual(await state(), before);
+});
+
+/** Prints the start and the end of each garbage collection that the server itself asks for. */
+const SHOW_COLLECTIONS = `
+  import { writeSync } from "node:fs";
+  import { constants } from "node:perf_hooks";
+  new PerformanceObserver((list) => {
+    for (const { detail, duration, startTime } of list.getEntries())
+      if (detail.flags & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED)
+        writeSync(1, "collected " + startTime + " " + (startTime + duration) + "\\n");
+  }).observe({ type: "gc" })`;
+
+test("a warm-up rests between its collections, and ends after them", needsOurs(), async (t) => {
+  const preload = `--import=data:text/javascript,${encodeURIComponent(SHOW_COLLECTIONS)}`;
+  const node = await start(t, { "cluster-enabled": "yes" }, { NODE_OPTIONS: preload });
+  const collections = () => [...node.output().matchAll(/^collected (\S+) (\S+)/gm)];
+  await untilWarm(node);
+  await until("three collections", async () => collections().length === 3);
+  const all = collections();
+  // Only such a rest holds a whole sample of the load, which then ends a run of busy ones.
+  for (const n of [1, 2]) {
+    const restMs = Number(all[n]![1]) - Number(all[n - 1]![2]);
+    assert.ok(restMs > 2 * SAMPLE_MS, `it rested for ${restMs} ms`);
+  }
+  assert.ok(all[2]!.index < node.output().indexOf("Warm-up"));
 });
 
 test("on a fraction of a CPU only a replica warms up, within its quota", needsOurs(), async (t) => {
