@@ -20,12 +20,13 @@ export type RedisUrl = {
 export const REDIS_URL_FORM = "redis://user:password@host:port/db";
 
 /** A login may contain anything, since people often do not escape their passwords. */
-const LOGIN = "((?:(?![?&](?:password|username)=).)*)@";
+const LOGIN = "((?:(?![?](?:[^?@]*&)?(?:password|username)=).)*)@";
 const QUERY = "(?:[?]([^#]*))?(?:#.*)?$";
 const PARTS = new RegExp(`^(?:(?:([a-z][\\w+.-]*):)?//)?(?:${LOGIN})?([^?#]*)${QUERY}`, "is");
 /** A path may contain "@" too. */
 const UNIX_PARTS = new RegExp(`^((?:redis[+])?unix)://(?:(?!/)${LOGIN})?(/[^?#]*)${QUERY}`, "is");
-const PLACE = /^(?:\[([\da-f:.]+)\]|([\p{L}\p{M}\w.-]*))(?::(\d*|\*))?(?:\/(.*?)\/?)?$/iu;
+const PLACE =
+  /^(?:\[([\da-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{M}\w.-]*))(?::(\d*|\*))?(?:\/(.*?)\/?)?$/iu;
 
 function unescaped(text: string): string {
   try {
@@ -36,7 +37,8 @@ function unescaped(text: string): string {
 }
 
 /** Reads `redis`, `valkey`, their forms with TLS, `unix`, or no scheme. Null for anything else. */
-export function parseRedisUrl(text: string): RedisUrl | null {
+export function parseRedisUrl(given: string): RedisUrl | null {
+  const text = given.trim();
   const unix = UNIX_PARTS.exec(text);
   const [, scheme = "redis", login = "", place = "", search] = unix ?? PARTS.exec(text)!;
   const [username = "", password = null] = login.split(/:(.*)/s).map(unescaped);

@@ -21,6 +21,14 @@ test("a replica takes a password as the client does, with or without escapes", a
   }
 });
 
+test("a replica takes a URL that was read from a file, with its line break", async (t) => {
+  const server = await startServer({ data: { k: "v" } });
+  t.after(() => server.stop());
+  const replica = await openReplica(`${server.url}\r\n`);
+  t.after(() => replica.close());
+  assert.equal(replica.get("k"), "v");
+});
+
 test("a replica follows through a restart of its primary, and refuses writes", async (t) => {
   const server = await startServer({ requirepass: "p@ss", data: { old: "1" } });
   t.after(() => server.stop());

@@ -70,7 +70,8 @@ export function folderPlace(dir: string): Place {
 }
 
 /** Reads a URL, `host`, `host:port`, a port, or a path. Null if the text is none of them. */
-function placeOfText(text: string): Place | null {
+function placeOfText(given: string): Place | null {
+  const text = given.trim();
   if (/^\d+$/.test(text)) return { port: text };
   const [, path, search] = PATH.exec(text) ?? [];
   if (path !== undefined)
