@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import { settingsOf } from "../../src/client/routing/client-settings.ts";
 import { ClusterClient } from "../../src/entries/client.ts";
-import { startServer } from "../../src/entries/testing.ts";
+import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { startScripted } from "../support/scripted-server.ts";
 
 function summary(...args: unknown[]): string {
@@ -19,6 +19,8 @@ test("the forms of an address", () => {
     [["rediss://u:p%40@h:1/2"], "h:1 2 u p@ {}"],
     [["valkey://:a/b#c@d?e@[::1]:1/"], "::1:1 0  a/b#c@d?e"],
     [[" redis://h?db=4&password=p\n"], "h:6379 4  p"],
+    [["redis://h?family=0"], "h:6379 0"],
+    [["h", 1, { family: 0 }], "h:1 0"],
     [["redis://h/3", { db: 0, password: "p", tls: false }], "h:6379 3  p"],
     [["rediss://h", { tls: { ca: "c" } }], 'h:6379 0   {"ca":"c"}'],
     [["unix:///tmp/a%20b?db=1"], "/tmp/a b 1"],
@@ -95,10 +97,19 @@ test("an unknown option is refused, wherever it is given", () => {
     [["h", 1, { pasword: "p" }], "pasword; did you mean password?"],
     [["h", 1, { lazyConnect: false }], "lazyConnect"],
     [[{ socket: { host: "h", ssl: true } }], "socket.ssl"],
+    [["redis://h?family=6"], "family"],
   ];
   for (const [args, text] of refused)
     assert.throws(() => settingsOf(args), { name: "TypeError", message: `unknown option ${text}` });
   assert.equal(summary("h", 1, { ssl: undefined, lazyConnect: null }), "h:1 0");
+});
+
+test("a node of the kit's cluster serves as an address", async (t) => {
+  const cluster = await startCluster({ replicas: 0 });
+  t.after(() => cluster.stop());
+  const client = await ClusterClient.connect(cluster.primaryOf("a"));
+  t.after(() => client.close());
+  assert.equal(await client.incr("b"), 1);
 });
 
 test("every connection uses the database, also after a reconnect", async (t) => {

@@ -42,6 +42,14 @@ const REFUSED: ReadonlyMap<string, string> = new Map([
   ["defaults", NESTED],
   ["nodeClientOptions", NESTED],
 ]);
+/** With such a value, these ask for nothing that the client would not do anyway. */
+const HARMLESS: ReadonlyMap<string, (value: unknown) => boolean> = new Map([
+  // The result of `ensureServer` has `close`, and a node of the kit's cluster has `id`.
+  ["close", (value: unknown): boolean => typeof value === "function"],
+  ["id", (value: unknown): boolean => typeof value === "string"],
+  // It makes ioredis dial IPv6 too.
+  ["family", (value: unknown): boolean => value === 0 || value === "0"],
+]);
 const OUR_NAMES: ReadonlyMap<string, string> = new Map([
   ["ssl", "tls"],
   ["useTLS", "tls"],
@@ -79,8 +87,7 @@ function checkNames(options: Given): void {
     const value = options[name];
     if (REFUSED.has(name) ? isEmpty(value) : value === undefined || value === null) continue;
     if (REFUSED.has(name)) refuse(name, `is not supported: ${REFUSED.get(name)}`);
-    // The result of `ensureServer` has it.
-    if (name === "close" && typeof value === "function") continue;
+    if (HARMLESS.get(name)?.(value)) continue;
     const meant = OUR_NAMES.get(name) ?? nearest(name, KNOWN);
     throw new TypeError(`unknown option ${name}${meant ? `; did you mean ${meant}?` : ""}`);
   }
