@@ -43,6 +43,7 @@ import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../e
 import { makeWasmMemory } from "../env/webassembly.ts";
 import { systemWorld } from "../env/world.ts";
 import { actAsOwner, type SignalHandler, serveFolder } from "../folder/folder-process.ts";
+import { looksAtLog } from "../journal/aof/manifest.ts";
 import {
   CHUNKS_MAX,
   CLIENT_ROWS,
@@ -468,7 +469,7 @@ async function start(
       bundles.saveCache();
       tuneCompilers();
     },
-    hasDataset: () => config.appendOnly || existsSync(fromBinary(config.text("dbfilename"))),
+    hasDataset: () => looksAtLog(config) || existsSync(fromBinary(config.text("dbfilename"))),
     holdsClients: ofFolder !== null,
     bound() {
       writePidFile(config);

@@ -8,7 +8,6 @@
  * the log's node left, as after a backup was restored.
  */
 import { latin1Bytes } from "../base/bytes.ts";
-import type { Config } from "../config/config.ts";
 import type { Done } from "../env/files/disk.ts";
 import { eachKey, keyDigest } from "../keyspace/dataset-digest.ts";
 import { Digest } from "../keyspace/digest.ts";
@@ -25,14 +24,6 @@ import { HEAD_BYTES, type Origin, originOf } from "./snapshot/snapshot-origin.ts
 const RECORDS_PER_SLICE = 65_536;
 
 type Dated = Origin & { readonly modifiedMs: number };
-
-/** Whether the start reads the log's manifest, to load the log or to check it. */
-export function looksAtLog(config: Config): boolean {
-  return (
-    config.appendOnly ||
-    (config.flag("refuse-conflicting-files") && config.text("replicaof") === "")
-  );
-}
 
 /** For a start that loads the log. Fails or warns if the snapshot may have further writes. */
 export function checkIgnoredSnapshot(parts: JournalDeps, log: LogFiles, done: Done): void {

@@ -7,7 +7,7 @@ import { fromBinary, toBinary } from "../base/bytes.ts";
 import type { Config } from "../config/config.ts";
 import { readAddress } from "../env/files/folder-address.ts";
 import { absolutePath, exists, fileSizes, modifiedMs, move, readHead } from "../env/files/paths.ts";
-import { manifestName } from "../journal/aof/manifest.ts";
+import { looksAtLog, manifestName } from "../journal/aof/manifest.ts";
 import { FOLDER } from "../journal/kept-files.ts";
 import { HEAD_BYTES, originOf } from "../journal/snapshot/snapshot-origin.ts";
 import { StartError } from "./start-error.ts";
@@ -74,14 +74,16 @@ export function setOutdatedLogAside(config: Config): void {
   move(absolutePath(dir, logs), absolutePath(dir, FOLDER, `${time}-${logs}`));
 }
 
-/** Throws a StartError if the log with this manifest exists, and the node would not load it. */
+/**
+ * Throws a StartError if the log with this manifest exists, and the node would neither load it nor
+ * compare it with the snapshot.
+ */
 export function checkLogIsRead(config: Config, manifest: string): void {
   if (!exists(fromBinary(config.dir), manifest)) return;
-  const isLogged = config.appendOnly;
-  if (isLogged && manifest === manifestPath(config)) return;
+  if (looksAtLog(config) && manifest === manifestPath(config)) return;
   if (isBaseAlone(fromBinary(config.dir), manifest)) return;
   const logs = toBinary(manifest.slice(0, manifest.lastIndexOf("/")));
-  let way = isLogged ? "Keep appenddirname and appendfilename" : "Set appendonly yes";
+  let way = config.appendOnly ? "Keep appenddirname and appendfilename" : "Set appendonly yes";
   if (isSnapshotNewer(config, manifest) && wasSavedWithoutLog(config))
     way = `${config.text("dbfilename")} is newer, so move ${logs} away to start from that snapshot`;
   const shown = toBinary(manifest);

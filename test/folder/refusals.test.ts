@@ -12,6 +12,14 @@ import { ask, built, Folder, setting } from "./support.ts";
 
 const stop = (folder: Folder) => runZeroHop(["stop", "--dir", folder.dir]);
 
+/** What a plain server prints when it is refused. */
+async function plain({ dir }: Folder, ...words: string[]): Promise<string> {
+  return (await runZeroHop(["--dir", dir, "--port", "auto", "--bind", "127.0.0.1", ...words]))
+    .stderr;
+}
+
+const DIFFERS = /writes that only appendonlydir has.* move appendonlydir away.* turn appendonly on/;
+
 /** Leaves a stopped folder in which k is v. */
 async function fill(folder: Folder, options = {}): Promise<void> {
   const server = await folder.ensure(options);
@@ -234,28 +242,42 @@ describe("files", () => {
     // As after a BGSAVE that outlasts the last write, or a copy of the folder.
     const later = new Date(Date.now() + 60_000);
     fs.utimesSync(snapshot, later, later);
-    await assert.rejects(folder.ensure({ appendonly: false }), /Set appendonly yes/);
+    assert.match(await plain(folder), /Set appendonly yes/);
+    await assert.rejects(folder.ensure({ appendonly: false }), DIFFERS);
     const unlogged = new Folder(t);
     await fill(unlogged, { appendonly: false });
     fs.copyFileSync(path.join(unlogged.dir, "dump.rdb"), snapshot);
-    await assert.rejects(folder.ensure({ appendonly: false }), /dump.rdb is newer/);
+    assert.match(await plain(folder), /dump.rdb is newer/);
+  });
+
+  test("a store's visit keeps no folder from going on without a log", async (t) => {
+    const folder = new Folder(t);
+    const { dir } = folder;
+    await fill(folder, { appendonly: false });
+    const visit = async (options = {}) => {
+      const store = built.open({ dir, ...options });
+      store.append("k", "+");
+      await store.close();
+    };
+    await visit();
+    await visit({ appendonly: false });
+    await visit();
+    assert.equal(await ask(await folder.ensure({ appendonly: false }), "GET", "k"), "v+++");
   });
 
   test("stores and plain servers open its files with their log, and never while it runs", async (t) => {
     const folder = new Folder(t);
     const { dir } = folder;
-    const plain = async (...words: string[]) =>
-      (await runZeroHop(["--dir", dir, "--port", "auto", "--bind", "127.0.0.1", ...words])).stderr;
     const running = await folder.ensure();
     assert.throws(() => built.open({ dir, appendonly: true }), /DATA .* is in use by process/);
-    assert.match(await plain("--appendonly", "yes"), /already used/);
+    assert.match(await plain(folder, "--appendonly", "yes"), /already used/);
     await running.close();
     await fill(folder);
     const ignores = /would ignore its append-only file/;
-    assert.throws(() => built.open({ dir, appendonly: false }), ignores);
-    assert.match(await plain(), ignores);
-    assert.match(await plain("--appendonly", "yes", "--appenddirname", "other"), ignores);
-    await assert.rejects(folder.ensure({ appendonly: false }), ignores);
+    assert.throws(() => built.open({ dir, appendonly: false }), DIFFERS);
+    assert.match(await plain(folder), ignores);
+    assert.match(await plain(folder, "--appendonly", "yes", "--appenddirname", "other"), ignores);
+    await assert.rejects(folder.ensure({ appendonly: false }), DIFFERS);
     await assert.rejects(folder.ensure({ appendfilename: "other.aof" }), ignores);
     const store = built.open({ dir, appendonly: true });
     assert.equal(store.get("k"), "v");

@@ -120,3 +120,19 @@ test("starts after a backup was saved under another dbfilename", needsOurs(), as
   assert.equal(await digest(await next.connect()), wanted);
   await next.stop();
 });
+
+test(
+  "a start without the log is refused if there is no snapshot at all",
+  needsOurs(),
+  async (t) => {
+    const dir = folder(t);
+    const logging = await startZeroHop({ dir, appendonly: "yes", save: "" });
+    await say(await logging.connect(), "SET", "k", "v");
+    await logging.stop();
+    const unlogged = startZeroHop({ dir, "refuse-conflicting-files": "yes" });
+    await assert.rejects(
+      unlogged.then((server) => server.stop()),
+      /writes that only appendonlydir has/,
+    );
+  },
+);

@@ -16,7 +16,7 @@ import { MemoryDisk } from "../../env/files/memory-disk.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/aof/append-file.ts";
-import { looksAtLog } from "../../journal/file-conflicts.ts";
+import { looksAtLog } from "../../journal/aof/manifest.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { checkLogHasManifest, setOutdatedLogAside } from "../../node/folder-log.ts";
 import { planMember } from "../../node/member.ts";

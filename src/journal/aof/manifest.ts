@@ -5,6 +5,7 @@
  *   file appendonly.aof.4.incr.aof seq 4 type i      all changes since, in one file or several
  *   file appendonly.aof.3.incr.aof seq 3 type h      obsolete, and possibly removed
  */
+import type { Config } from "../../config/config.ts";
 import { quote, splitWords } from "../../config/quoting.ts";
 
 export type LogPart = { readonly name: string; readonly sequence: number };
@@ -18,6 +19,14 @@ export type Manifest = {
 
 const LINE_MAX = 1024;
 const INVALID = "Invalid AOF manifest file format";
+
+/** Whether the start reads the log's manifest, to load the log or to check it. */
+export function looksAtLog(config: Config): boolean {
+  return (
+    config.appendOnly ||
+    (config.flag("refuse-conflicting-files") && config.text("replicaof") === "")
+  );
+}
 
 export const NO_PARTS: Manifest = { base: null, increments: [], history: [] };
 
