@@ -9,6 +9,8 @@ export const SHUFFLE_MS = 2;
 /** The mean number of samples between changes of the number of threads. A start is costly. */
 const RESIZE_EVERY = 700;
 const THREADS_MOST = 6;
+/** An order for a part of the load is rare, since a thread ignores others while it times turns. */
+const PART_EVERY = 16;
 
 export class Shuffler implements ScalingPolicy {
   private readonly limit: number;
@@ -28,10 +30,14 @@ export class Shuffler implements ScalingPolicy {
     const open = Math.min(this.wanted, usable.length);
     const sheds = threads
       .filter(({ clients }) => clients > 0)
-      .map(({ thread }) => ({ from: thread, to: random.below(open), share: 1 }))
+      .map(({ thread }) => ({ from: thread, to: random.below(open), share: this.share() }))
       .filter(({ from, to }) => from !== to);
     const spare = threads.filter(({ thread }) => thread >= wanted);
     const retired = spare.length === 0 ? null : spare[random.below(spare.length)]!.thread;
     return { wanted, retired, open, sheds };
+  }
+
+  private share(): number {
+    return this.random.below(PART_EVERY) === 0 ? 0.9 : 1;
   }
 }
