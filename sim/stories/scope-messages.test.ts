@@ -198,6 +198,23 @@ test("a stream that lags behind its source's restart repeats no message", (t) =>
   assert.deepEqual(heard(), ["before", "after"]);
 });
 
+test("a member is heard once through more restarts than its follower remembers", (t) => {
+  expectMark(t, "a follower forgets the messages of a member's oldest log");
+  const { servers, stage, untilWrites } = scoped("p:=n2, q:=n2");
+  const [reader, writer] = servers;
+  const heard = listen(reader);
+  const sent = Array.from({ length: 66 }, (_, n) => `start ${n}`);
+  for (const message of sent) {
+    writer.ask("PUBLISH", "news", message);
+    stage.time.run(100);
+    writer.kill();
+    writer.start();
+    untilWrites(writer, "p:");
+    stage.time.run(1500);
+  }
+  assert.deepEqual(heard(), sent);
+});
+
 test("a link that breaks between two frames loses no message, and none comes early", (t) => {
   const { servers, stage } = scoped("p:=n2|n3");
   const [primary, , reader] = servers;

@@ -68,7 +68,10 @@ export class ScopeMessages {
         continue;
       }
       offsets.set(id, offset);
-      if (offsets.size > LOGS_MAX) offsets.delete(offsets.keys().next().value!);
+      if (offsets.size > LOGS_MAX) {
+        mark("a follower forgets the messages of a member's oldest log");
+        offsets.delete(offsets.keys().next().value!);
+      }
       this.waiting.push({ id, offset, dueMs, frame, start, end });
     }
   }
