@@ -179,3 +179,15 @@ test("zerohop run starts a script, and a built-in command through the shell", as
     assert.equal(run.code, 0);
   }
 });
+
+test("zerohop run starts a script below a folder with % through the shell", async (t) => {
+  const bin = path.join(folder(t), "My%20App");
+  mkdirSync(bin);
+  const source = isWindows ? "@echo %REDIS_URL%\r\n" : "#!/bin/sh\necho $REDIS_URL\n";
+  writeFileSync(path.join(bin, isWindows ? "show.cmd" : "show"), source, { mode: 0o755 });
+  const environment = { PATH: `${bin}${path.delimiter}${process.env["PATH"]}` };
+  const shell = isWindows ? ["cmd", "/c"] : ["sh", "-c"];
+  const run = await runZeroHop(["run", "--", ...shell, "show"], { environment });
+  assert.match(run.stdout, /^redis:\/\/\S+\s*$/, run.stderr);
+  assert.equal(run.code, 0);
+});
