@@ -11,11 +11,4 @@ export type UpgradeStep = {
 };
 
 /** Empty this list when the version is raised after a release. */
-export const UPGRADE_STEPS: readonly UpgradeStep[] = [
-  {
-    page: "docs/operate/security.md",
-    change: "if another one saves to the same file",
-    from: "npx zerohop users.conf",
-    to: 'npx zerohop users.conf --save ""',
-  },
-];
+export const UPGRADE_STEPS: readonly UpgradeStep[] = [];
