@@ -1,4 +1,4 @@
-/** Publishes numbers on every server, and checks that no subscriber hears one twice. */
+/** Publishes numbers on every server, and checks that no subscriber hears one twice or late. */
 import assert from "node:assert/strict";
 import type { Console, SimServer } from "./server.ts";
 import type { Stage } from "./stage.ts";
@@ -27,7 +27,7 @@ export function publishEverywhere(stage: Stage, servers: readonly SimServer[]): 
     for (const server of servers.filter(({ phase }) => phase === "running")) {
       const own = linesOf(server);
       if (own.publisher.isEnded || own.publisher.isDestroyed) own.publisher = server.open(0);
-      own.publisher.send([["PUBLISH", "news", `${server.name} ${++count}`]]);
+      own.publisher.send([["PUBLISH", "news", `${server.name} ${server.starts} ${++count}`]]);
     }
     stage.time.after(PAUSE_MS, publish);
   };
@@ -35,11 +35,13 @@ export function publishEverywhere(stage: Stage, servers: readonly SimServer[]): 
   return () => {
     isOver = true;
     for (const [{ name }, { values }] of subscribers) {
-      const heard = new Set<string>();
+      const lastHeard = new Map<string, number>();
       for (const [kind, , message] of values as string[][]) {
         if (kind !== "message") continue;
-        assert(!heard.has(message!), `${name} hears "${message}" twice`);
-        heard.add(message!);
+        const [, source, number] = /^(.*) (\d+)$/.exec(message!)!;
+        const last = lastHeard.get(source!) ?? 0;
+        assert(Number(number) > last, `${name} hears "${message}" after number ${last}`);
+        lastHeard.set(source!, Number(number));
         if (!message!.startsWith(`${name} `)) stage.count("messages from others");
       }
     }

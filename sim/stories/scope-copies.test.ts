@@ -1,9 +1,6 @@
 /** Stories of followers of a scope that end while a new copy replaces their old one. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { requestBytes } from "../../src/protocol/request.ts";
-import { Copies } from "../../src/replication/filtered/copies.ts";
-import type { FollowPlan } from "../../src/replication/filtered/filtered-replica.ts";
 import { CopyFile } from "../../src/replication/groups/copy-file.ts";
 import { type Directives, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -138,29 +135,6 @@ test("a follower that cannot write the file of a copy keeps its old one, and tri
   for (const one of followers) assert.equal(one.ask("DBSIZE"), String(KEYS));
   for (const { disk } of followers) disk.refuses = () => false;
   assertWhole(story);
-});
-
-test("a copy that begins while the first is being applied is held until it is whole", (t) => {
-  const stage = new Stage("second copy");
-  const all = { ...QUORUM, scopes: "x:=n1|n2", ...LOGGED };
-  const set = (key: string): string => Buffer.from(requestBytes(["SET", key, "1"])).toString();
-  const part = (key: string): string => `+COPY\r\n+PART ${set(key).length} 1\r\n${set(key)}`;
-  const frames = Buffer.from(`${part("x:first")}+AT 0 id 1000000 0\r\n${part("x:second")}`);
-  const { follow } = Copies.prototype;
-  t.mock.method(Copies.prototype, "follow", function (this: Copies, plan: FollowPlan) {
-    const endpoint = plan.name.startsWith("n3/1/") ? { host: "10.0.0.1", port: 1 } : plan.endpoint;
-    return follow.call(this, { ...plan, endpoint });
-  });
-  const [owner, , follower] = [1, 2, 3].map(
-    (n) => new SimServer(stage, n, { ...all, "quorum-node-id": `n${n}` }, 1),
-  );
-  stage.network.readBytes = (waiting) => waiting;
-  stage.network.of(owner!).listen({ host: owner!.host, port: 1 }, (link) => {
-    link.write(frames, 0, frames.length);
-    return { onData() {}, onDrain() {}, onEnd() {}, onClose() {} };
-  });
-  stage.time.run(2500);
-  assert.deepEqual(follower!.ask("MGET", "x:first", "x:second"), ["1", null]);
 });
 
 test("an older copy is not elected while a follower finishes a newer one", (t) => {

@@ -1,11 +1,12 @@
 /** FLUSHDB, FLUSHALL and SWAPDB reach the followers of scopes through their streams. */
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
-import { Feed } from "../../src/replication/filtered/feed.ts";
+import { test } from "node:test";
+import { ScopeFeed } from "../../src/replication/filtered/scope-feed.ts";
 import { checkHeaps } from "../nodes/checks.ts";
 import { type Directives, PORT, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
 import { DIRECTIVES as QUORUM } from "../worlds/quorum.ts";
+import { keepOut } from "./scoped.ts";
 
 const REQUESTS = ["FLUSHDB", "FLUSHALL", "SWAPDB 0 1"];
 
@@ -44,18 +45,6 @@ function logOf({ disk }: SimServer) {
   return [...disk.files].findLast(([path]) => path.endsWith(".incr.aof"))![1];
 }
 
-/** The streams of the keys outside `x:` stand still until the mock is restored. */
-function holdOutside(t: TestContext): { restore(): void } {
-  const { take } = Feed.prototype;
-  return t.mock.method(
-    Feed.prototype,
-    "take",
-    function (this: Feed, ...all: Parameters<typeof take>) {
-      return this.name.includes("/0/") ? 0 : take.apply(this, all);
-    },
-  ).mock;
-}
-
 for (const request of REQUESTS) {
   const call = (line: string): string => `redis.call('${line.replaceAll(" ", "','")}');`;
   const steps = ["INCR x:a", "INCR a", request, "INCR x:b", "INCR b"];
@@ -74,7 +63,7 @@ for (const request of REQUESTS) {
       level();
       assert(!hasCopied());
       stage.time.run(500);
-      if (form === "by itself") assert(logOf(follower).size < before + 1000, "it went key by key");
+      assert(logOf(follower).size < before + 1000, "it went key by key");
       const wanted = digest(owner);
       assert.equal(digest(replica), wanted);
       checkHeaps([follower, replica]);
@@ -94,9 +83,9 @@ for (const request of REQUESTS) {
     assert.deepEqual(follower.ask("MGET", "x:n", "x:key:0"), ["1", null]);
   });
 
-  test(`${request} spares the keys of a stream that lags, and of one that is ahead`, (t) => {
+  test(`${request} spares the keys of a group that lags, and of one that is ahead`, (t) => {
     const { follower, level, owner, stage } = begin(10);
-    const held = holdOutside(t);
+    const held = keepOut(t, stage, 0);
     const flushes = Array.from({ length: 5 }, () => request.split(" "));
     owner.open(0).send([...flushes, ["SET", "x:n", 1]]);
     stage.time.run(1500);
@@ -109,7 +98,7 @@ for (const request of REQUESTS) {
   test(`a follower whose file ends within a ${request} has the keys from before it`, (t) => {
     const { follower, owner, reader, stage } = begin(10_002);
     const [wanted, before] = [digest(owner), logOf(follower).size];
-    holdOutside(t);
+    keepOut(t, stage, 0);
     owner.open(0).send([request.split(" ")]);
     stage.time.run(1500);
     assert.notEqual(digest(follower), wanted);
@@ -138,7 +127,7 @@ for (const request of REQUESTS) {
 
 for (const replicas of [0, 1]) {
   test(`followers agree after random flushes, swaps and lost links (min-sync-replicas ${replicas})`, (t) => {
-    const begun = t.mock.method(Feed.prototype, "begin").mock;
+    const begun = t.mock.method(ScopeFeed.prototype, "begin").mock;
     const scopes = "=n1|n2, x:=n1|n2, y:=n1|n2";
     const { follower, hasCopied, level, owner, stage } = begin(10, {
       scopes,
@@ -157,7 +146,9 @@ for (const replicas of [0, 1]) {
         const some = Array.from({ length: 4 }, request);
         line.send(random.chance(0.3) ? [["MULTI"], ...some, ["EXEC"]] : some);
         stage.time.run(random.float() * 2);
-        if (random.chance(0.1)) (random.pick(begun.calls.slice(-6)).this as Feed).close();
+        const feed = random.pick(begun.calls.slice(-2)).this as ScopeFeed;
+        if (random.chance(0.05)) feed.close();
+        else if (random.chance(0.1)) feed.joined.get(random.below(3))?.close();
       }
       stage.time.run(500);
       level();

@@ -1,12 +1,10 @@
 /** What is published on a scope's owner is heard once on every member that follows it. */
 import assert from "node:assert/strict";
-import { type TestContext, test } from "node:test";
-import { Feed } from "../../src/replication/filtered/feed.ts";
-import { FilteredReplica } from "../../src/replication/filtered/filtered-replica.ts";
+import { test } from "node:test";
 import { unlinked } from "../nodes/checks.ts";
 import { PORT, SimServer } from "../nodes/server.ts";
 import { expectMark } from "./expect-mark.ts";
-import { scoped } from "./scoped.ts";
+import { feedsOf, keepOut, scoped } from "./scoped.ts";
 
 /** Returns a function that lists the messages so far. */
 function listen(server: SimServer): () => string[] {
@@ -35,21 +33,9 @@ function publishAll(server: SimServer, key: string, tag: string): string[] {
   return ["plain", "shard", "multi", "script"].map((way) => `${tag} ${way}`);
 }
 
-/** The feeds of one group stand still until the mock is restored. */
-function hold(t: TestContext, group: number): { restore(): void } {
-  const { take } = Feed.prototype;
-  return t.mock.method(
-    Feed.prototype,
-    "take",
-    function (this: Feed, ...all: Parameters<typeof take>) {
-      return this.name.includes(`/${group}/`) ? 0 : take.apply(this, all);
-    },
-  ).mock;
-}
-
 for (const sync of [0, 1]) {
   test(`members that own several scopes are heard once, with min-sync-replicas ${sync}`, (t) => {
-    expectMark(t, "a second stream brings the same message");
+    expectMark(t, "two followers get one frame");
     const scopes = "p:=n2|n3, q:=n2|n1, r:=n1|n2, s:=n3|n1";
     const { servers, stage } = scoped(scopes, { "min-sync-replicas": sync }, 2);
     const ears = servers.map(listen);
@@ -96,26 +82,23 @@ test("a member hears the owners that it follows, and no others", () => {
   assert.deepEqual(heard(), sent);
 });
 
-test("a message waits for the writes before it, whichever scope has them", (t) => {
+test("a group that catches up repeats no message, and the others go on meanwhile", (t) => {
+  expectMark(t, "a stream goes back for a group");
   const { servers, stage } = scoped("p:=n2|n3, q:=n2|n3");
   const [reader, writer] = servers;
   const heard = listen(reader);
-  const held = hold(t, 2);
-  writeAndPublish(writer, "q:1", "first");
-  stage.time.run(300);
-  assert.deepEqual(heard(), []);
-  held.restore();
-  writer.ask("SET", "q:2", 1);
+  const held = keepOut(t, stage, 2);
+  writer.ask("INCR", "q:n");
+  writer.ask("INCR", "p:n");
+  writeAndPublish(writer, "p:1", "first");
   stage.time.run(20);
-  assert.deepEqual([heard(), reader.ask("GET", "q:1")], [["first"], "first"]);
-
-  const stalled = hold(t, 2);
-  writer.ask("PUBLISH", "news", "second");
-  stage.time.run(1300);
-  assert.deepEqual(heard(), ["first", "second"], "a stalled stream delays it for a second only");
-  stalled.restore();
-  writer.ask("SET", "q:2", 2);
-  stage.time.run(100);
+  assert.deepEqual([heard(), reader.ask("MGET", "p:n", "q:n")], [["first"], ["1", null]]);
+  assert.equal(writer.ask("WAIT", 2, 50), "0");
+  held.restore();
+  assert.equal(writer.ask("WAIT", 2, 0), "2");
+  writeAndPublish(writer, "q:1", "second");
+  stage.time.run(20);
+  assert.deepEqual(reader.ask("MGET", "p:n", "q:n", "q:1"), ["1", "1", "second"]);
   assert.deepEqual(heard(), ["first", "second"]);
 });
 
@@ -173,37 +156,11 @@ test("a fallback is heard once, and so is the writer after its return", () => {
   for (const heard of ears) assert.deepEqual(heard(), sent);
 });
 
-test("a stream that lags behind its source's restart repeats no message", (t) => {
-  expectMark(t, "a second stream brings the same message");
-  const { servers, stage, untilWrites } = scoped("p:=n2|n3, q:=n2|n3");
-  const [reader, writer] = servers;
-  const heard = listen(reader);
-  type Applying = { plan: { name: string }; runFrames(): boolean };
-  const replicas = FilteredReplica.prototype as unknown as Applying;
-  const { runFrames } = replicas;
-  const { mock } = t.mock.method(replicas, "runFrames", function (this: Applying) {
-    return !this.plan.name.startsWith("n1/2/") && runFrames.call(this);
-  });
-  writer.ask("PUBLISH", "news", "before");
-  stage.time.run(1300);
-  writer.kill();
-  writer.start();
-  untilWrites(writer, "p:");
-  stage.time.run(500);
-  writer.ask("PUBLISH", "news", "after");
-  stage.time.run(100);
-  assert.deepEqual(heard(), ["before", "after"]);
-  mock.restore();
-  stage.time.run(3000);
-  assert.deepEqual(heard(), ["before", "after"]);
-});
-
-test("a member is heard once through more restarts than its follower remembers", (t) => {
-  expectMark(t, "a follower forgets the messages of a member's oldest log");
+test("a member is heard once through its restarts", () => {
   const { servers, stage, untilWrites } = scoped("p:=n2, q:=n2");
   const [reader, writer] = servers;
   const heard = listen(reader);
-  const sent = Array.from({ length: 66 }, (_, n) => `start ${n}`);
+  const sent = Array.from({ length: 4 }, (_, n) => `start ${n}`);
   for (const message of sent) {
     writer.ask("PUBLISH", "news", message);
     stage.time.run(100);
@@ -215,28 +172,14 @@ test("a member is heard once through more restarts than its follower remembers",
   assert.deepEqual(heard(), sent);
 });
 
-test("a link that breaks between two frames loses no message, and none comes early", (t) => {
-  const { servers, stage } = scoped("p:=n2|n3");
-  const [primary, , reader] = servers;
+test("a link that breaks loses no message, and none comes early", (t) => {
+  const { servers, stage } = scoped("p:=n1|n2, q:=n1|n2");
+  const [owner, , reader] = servers;
   const heard = listen(reader);
-  const feeds = Feed.prototype as unknown as { send(line: string, bytes?: Uint8Array): void };
-  const { send } = feeds;
-  const cut = new Set<Feed>();
-  const { mock } = t.mock.method(
-    feeds,
-    "send",
-    function (this: Feed, line: string, bytes?: Uint8Array) {
-      if (cut.has(this)) return;
-      if (bytes?.length) cut.add(this);
-      send.call(this, line, bytes);
-    },
-  );
-  writeAndPublish(primary, "k", "news");
-  stage.time.run(20);
-  mock.restore();
-  for (const feed of cut) feed.close();
-  stage.until(() => (heard().length > 0 ? null : "the message is not heard"));
-  assert.equal(reader.ask("GET", "k"), "news");
+  for (const feed of feedsOf(t, stage)) feed.close();
+  writeAndPublish(owner, "q:k", "news");
+  for (let step = 0; step < 50_000 && heard().length === 0; step++) stage.time.run(0.05);
+  assert.equal(reader.askWithin(0, ["GET", "q:k"]), "news");
   stage.time.run(1500);
   assert.deepEqual(heard(), ["news"]);
 });

@@ -1,4 +1,7 @@
 /** A quorum of three with scopes, for stories. */
+import type { TestContext } from "node:test";
+import { ScopeFeed } from "../../src/replication/filtered/scope-feed.ts";
+import { ScopeStream } from "../../src/replication/groups/scope-stream.ts";
 import { difference } from "../nodes/checks.ts";
 import { type Directives, SimServer } from "../nodes/server.ts";
 import { Stage } from "../nodes/stage.ts";
@@ -32,4 +35,27 @@ export function scoped(scopes: string, directives: Directives = {}, threads = 1)
   // The heartbeats report the copies.
   stage.time.run(300);
   return { stage, servers, untilWrites };
+}
+
+/** Returns the owners' open streams. */
+export function feedsOf(t: TestContext, stage: Stage): ScopeFeed[] {
+  const { mock } = t.mock.method(ScopeFeed.prototype, "tick");
+  stage.time.run(150);
+  const feeds = new Set(mock.calls.map((call) => call.this as ScopeFeed));
+  mock.restore();
+  return [...feeds];
+}
+
+/** A group is out of its owner's streams until the mock is restored. */
+export function keepOut(t: TestContext, stage: Stage, group: number): { restore(): void } {
+  const { admits } = ScopeStream.prototype;
+  const { mock } = t.mock.method(
+    ScopeStream.prototype,
+    "admits",
+    function (this: ScopeStream, name: string) {
+      return !name.includes(`/${group}/`) && admits.call(this, name);
+    },
+  );
+  for (const feed of feedsOf(t, stage)) feed.joined.get(group)?.close();
+  return mock;
 }

@@ -24,6 +24,7 @@ import { writeEverywhere } from "../nodes/table-writer.ts";
 
 const NUMBERS = [1, 2, 3];
 const TIMEOUT_MS = 1000;
+const SCOPES_MOST = 20;
 export const DIRECTIVES: Directives = {
   "quorum-peers": peersOf(NUMBERS),
   "quorum-heartbeat-ms": 100,
@@ -45,7 +46,15 @@ export function quorumWorld(stage: Stage, sync?: SyncMode): void {
 export function scopesWorld(stage: Stage, sync?: SyncMode): void {
   // One scope for all keys is replicated as a whole.
   if (sync && stage.random.chance(0.1)) run(stage, "=n1|n2", [""], sync);
-  else run(stage, "p:=n1|n2,q:=n3|n1", ["x:", "p:", "q:"], sync);
+  else {
+    const { random } = stage;
+    const count = random.pick([1, 2, 2, 3, 5, 1 + random.below(SCOPES_MOST)]);
+    // Clients write three scopes at most. The others share their streams, and fail over with them.
+    const prefixes = Array.from({ length: count }, (_, n) => ["p:", "q:", "r:"][n] ?? `s${n}:`);
+    const owners = ["n1|n2", "n3|n1", "n1|n3", "n2|n3"];
+    const scopes = prefixes.map((one, n) => `${one}=${n === 0 ? owners[0] : random.pick(owners)}`);
+    run(stage, scopes.join(), ["x:", ...prefixes.slice(0, 3)], sync);
+  }
 }
 
 /** Each server runs by itself first, and one of them may get data. Returns that one. */

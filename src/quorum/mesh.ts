@@ -7,7 +7,8 @@
  *
  * The dialler proves itself first, so a stranger who connects learns nothing about the secret.
  * Leases and majorities depend on the shared settings, so members that disagree on them do not
- * link. Nor do members with another protocol, which the end of a nonce names.
+ * link. A nonce also names the version of its member's protocol. The newer member decides whether
+ * it can work with the older.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { hostOf, normalIp } from "../base/ip-address.ts";
@@ -17,12 +18,15 @@ import type { Network } from "../env/network.ts";
 import { hmacSha256Hex, sha256Hex } from "../env/sha256.ts";
 import { QUORUM_LINKS_MAX, QUORUM_UNSENT_BYTES_MAX } from "../limits.ts";
 import { requestBytes } from "../protocol/request.ts";
+import { RequestText } from "../protocol/request-text.ts";
 import { PeerDialer } from "../topology/peer-dialer.ts";
 import type { GroupMessage } from "./message.ts";
 import { messageWords, parseMessage, WordReader } from "./wire.ts";
 
-/** A member of 0.11.0 withholds each kind of message that this suffix does not list. */
-const PROTOCOL = "+files+owners+floor+leave+lineage";
+/** 2: one stream carries all scopes of an owner. */
+const PROTOCOL = 2;
+/** Version 1 names no number. It requires this at the end of a nonce. */
+const FIRST_SUFFIX = "+files+owners+floor+leave+lineage";
 
 export type MeshParts = {
   readonly roster: Roster;
@@ -36,6 +40,8 @@ export type MeshParts = {
   newId(): string;
   linked(id: string): void;
   heard(from: string, group: number, message: GroupMessage): void;
+  /** Runs the calls of `heard` for one read. */
+  batch(run: () => void): void;
   log(level: string, text: string): void;
 };
 
@@ -47,6 +53,8 @@ type Wire = {
   peer: string;
   peerNonce: string;
   heardMs: number;
+  /** The messages that wait for the end of `gather`. */
+  readonly output: RequestText;
 };
 
 type Peer = {
@@ -60,6 +68,14 @@ type Peer = {
   mismatchMs: number;
 };
 
+const OLD_SCOPES =
+  "it runs a release before 0.13.0, which replicates scopes differently. Stop all members, then upgrade them";
+
+/** 0 for a member that is too old. */
+function protocolOf(nonce: string): number {
+  return Number(/\+v(\d+)/.exec(nonce)?.[1] ?? nonce.endsWith(FIRST_SUFFIX));
+}
+
 export class Mesh {
   /** Where each member has last proved its identity, by ID. Replication dials there too. */
   readonly addresses: Map<string, string> = new Map();
@@ -69,6 +85,7 @@ export class Mesh {
   private readonly wires = new Set<Wire>();
   private readonly open = new Map<string, Wire>();
   private readonly peers = new Map<string, Peer>();
+  private isGathering = false;
 
   constructor(parts: MeshParts) {
     const { clock, network, roster, timers } = parts;
@@ -93,7 +110,17 @@ export class Mesh {
   /** Drops the message if there is no link: every message is repeated until it takes effect. */
   send(to: string, group: number, message: GroupMessage): void {
     const wire = this.open.get(to);
-    if (wire !== undefined) this.write(wire, messageWords(group, message));
+    if (wire === undefined) return;
+    wire.output.request(messageWords(group, message));
+    if (!this.isGathering) this.flush(wire);
+  }
+
+  /** Each member gets all that `run` sends it in one write. */
+  gather(run: () => void): void {
+    this.isGathering = true;
+    run();
+    this.isGathering = false;
+    for (const wire of this.open.values()) this.flush(wire);
   }
 
   accept(link: Link): LinkHandler {
@@ -122,7 +149,10 @@ export class Mesh {
 
   stop(): void {
     for (const peer of this.peers.values()) this.endDial(peer);
-    for (const wire of this.wires) this.close(wire);
+    for (const wire of this.wires) {
+      this.flush(wire);
+      this.close(wire);
+    }
   }
 
   private endDial(peer: Peer): void {
@@ -146,11 +176,12 @@ export class Mesh {
     const wire: Wire = {
       link,
       isDialled: peer !== "",
-      nonce: newId() + PROTOCOL,
+      nonce: `${newId()}+v${PROTOCOL}${FIRST_SUFFIX}`,
       stage: "hello",
       peer,
       peerNonce: "",
       heardMs: clock.monotonicMs(),
+      output: new RequestText(),
     };
     const reader = new WordReader();
     this.wires.add(wire);
@@ -158,8 +189,10 @@ export class Mesh {
     return {
       onData: (chunk, length) => {
         const arrays = reader.read(latin1(chunk, 0, length));
-        if (!arrays?.every((words) => this.wires.has(wire) && this.take(wire, words)))
-          this.close(wire);
+        this.parts.batch(() => {
+          if (!arrays?.every((words) => this.wires.has(wire) && this.take(wire, words)))
+            this.close(wire);
+        });
       },
       onDrain: () => {},
       onEnd: () => this.close(wire),
@@ -203,9 +236,10 @@ export class Mesh {
       if (!wire.isDialled) this.write(wire, ["PROOF", "", ""]);
       return this.refuse(wire, "its quorum-secret differs");
     }
-    if (!wire.peerNonce.endsWith(PROTOCOL))
-      return this.refuse(wire, "it runs a release before 0.11.0, so upgrade it");
+    const protocol = protocolOf(wire.peerNonce);
+    if (protocol === 0) return this.refuse(wire, "it runs a release before 0.11.0, so upgrade it");
     if (!wire.isDialled) this.prove(wire);
+    if (protocol === 1 && roster.groups.length > 1) return this.refuse(wire, OLD_SCOPES);
     if (theirs !== sharedSettings)
       return this.refuse(wire, `it has ${theirs}; this member has ${sharedSettings}`);
     const older = this.open.get(wire.peer);
@@ -242,9 +276,17 @@ export class Mesh {
   }
 
   private write(wire: Wire, words: readonly string[]): void {
-    const bytes = requestBytes(words);
-    wire.link.write(bytes, 0, bytes.length);
-    if (wire.link.pending() > QUORUM_UNSENT_BYTES_MAX) this.close(wire);
+    wire.output.request(words);
+    this.flush(wire);
+  }
+
+  private flush(wire: Wire): void {
+    const { link, output } = wire;
+    if (output.length === 0) return;
+    const bytes = output.bytes.slice(0, output.length);
+    output.clear();
+    link.write(bytes, 0, bytes.length);
+    if (link.pending() > QUORUM_UNSENT_BYTES_MAX) this.close(wire);
   }
 
   private close(wire: Wire): void {

@@ -12,7 +12,12 @@ import { hostAndPort, type ListedMember, type Roster, rosterOf } from "../config
 import type { Clock, Link, LinkHandler, RandomSource, Timers } from "../env/env.ts";
 import type { Disk } from "../env/files/disk.ts";
 import type { Network } from "../env/network.ts";
-import { GROUP_DATA } from "../replication/groups/group-data.ts";
+import {
+  type DataOrder,
+  GROUP_DATA,
+  GROUP_LOOKS,
+  type Report,
+} from "../replication/groups/group-data.ts";
 import { NOTHING, wireOffset } from "../replication/rank.ts";
 import { WritePauses } from "../replication/write-pauses.ts";
 import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
@@ -60,6 +65,8 @@ export type QuorumParts = {
   elected?(event: ElectionEvent): void;
   log(level: string, text: string): void;
 };
+
+type Look = { readonly group: number; done(report: Report): void };
 
 /** How long a shutdown that is out of time still waits for `elect.meta`. */
 const FLOOR_SAVE_MS = 1000;
@@ -117,6 +124,9 @@ export class QuorumMember {
   private readonly stopTicks: () => void;
   /** The state last sent to the threads, for each group. */
   private readonly shown: string[] = [];
+  private shownElection = "";
+  /** During a batch, the groups that look at their data; else null. */
+  private looks: Look[] | null = null;
   private isStopped = false;
   private hasRefused = false;
 
@@ -148,6 +158,7 @@ export class QuorumMember {
         this.persistent.tell(id);
       },
       heard: (from, group, message) => this.heard(from, group, message),
+      batch: (run) => this.batch(run),
     });
     this.openProbes();
     this.groups = roster.groups.map((_, group) => this.openGroup(group));
@@ -178,6 +189,44 @@ export class QuorumMember {
       log("warning", `Quorum: ${warning}`);
     this.stopTicks = timers.every(this.settings.heartbeatMs, () => this.tick());
     this.tick();
+  }
+
+  /**
+   * Runs work for many groups at little more than the cost of one: with one write to each member,
+   * one look at the data, and one report of the election.
+   */
+  private batch(run: () => void): void {
+    if (this.looks !== null) {
+      run();
+      return;
+    }
+    const looks: Look[] = [];
+    this.looks = looks;
+    this.mesh.gather(run);
+    this.looks = null;
+    this.show(PRIMARY_GROUP);
+    if (looks.length === 0) return;
+    const groups = looks.map(({ group }) => group);
+    this.parts.threads.ask(GROUP_LOOKS, groups, (reports) =>
+      this.batch(() => {
+        for (const [index, { done }] of looks.entries()) done(reports[index]!);
+      }),
+    );
+  }
+
+  private order(group: number, order: DataOrder, done: (report: Report) => void): void {
+    if (this.isStopped) return;
+    const isDemotion = group === PRIMARY_GROUP && order.kind === "follow";
+    // A hung thread may never let the order finish, and the other threads' clients must move.
+    if (isDemotion && this.parts.service.isHung) this.sentinel.demoted();
+    const answered = (report: Report): void => {
+      if (this.isStopped) return;
+      if (isDemotion) this.sentinel.demoted();
+      this.siblings.own = report.owners;
+      done(report);
+    };
+    if (order.kind === "look" && this.looks !== null) this.looks.push({ group, done: answered });
+    else this.parts.threads.ask(GROUP_DATA, { group, order }, answered);
   }
 
   private heard(from: string, group: number, message: GroupMessage): void {
@@ -362,18 +411,7 @@ export class QuorumMember {
       newId: () => this.parts.newId(),
       links: this.mesh,
       send: (to, message) => this.mesh.send(to, group, message),
-      order: (order, done) => {
-        if (this.isStopped) return;
-        const isDemotion = group === PRIMARY_GROUP && order.kind === "follow";
-        // A hung thread may never let the order finish, and the other threads' clients must move.
-        if (isDemotion && this.parts.service.isHung) this.sentinel.demoted();
-        threads.ask(GROUP_DATA, { group, order }, (holding) => {
-          if (this.isStopped) return;
-          if (isDemotion) this.sentinel.demoted();
-          this.siblings.own = holding.owners;
-          done(holding);
-        });
-      },
+      order: (order, done) => this.order(group, order, done),
       pauseWrites: this.parts.isEmbedded
         ? null
         : (limitMs) => this.pauses.add(clock.monotonicMs() + limitMs),
@@ -385,6 +423,10 @@ export class QuorumMember {
   }
 
   private tick(): void {
+    this.batch(() => this.tickAll());
+  }
+
+  private tickAll(): void {
     this.parts.files.votes.tick();
     this.parts.files.moves.tick();
     this.mesh.tick();
@@ -400,14 +442,17 @@ export class QuorumMember {
     this.commitLease.tick();
   }
 
-  /** If this group has changed, publishes all groups to the threads. */
+  /** If this group or, outside a batch, the election has changed, publishes all to the threads. */
   private show(group: number): void {
     const { leases, groups } = this;
+    const isSameRow = JSON.stringify(groups[group]!.row) === this.shown[group];
+    if (this.isStopped || (isSameRow && this.looks !== null)) return;
     const election = this.electionStatus();
-    if (this.isStopped || JSON.stringify([groups[group]!.row, election]) === this.shown[group])
-      return;
+    const electionText = JSON.stringify(election);
+    if (isSameRow && electionText === this.shownElection) return;
     const rows = groups.map(({ row }) => row);
-    for (const [index, row] of rows.entries()) this.shown[index] = JSON.stringify([row, election]);
+    this.shownElection = electionText;
+    for (const [index, row] of rows.entries()) this.shown[index] = JSON.stringify(row);
     for (const [index, row] of rows.entries()) this.scopeClients[index]?.hold(row);
     this.parts.threads.publish({ kind: "groups", view: { rows, election, leases } });
     this.announce();

@@ -22,5 +22,7 @@ export function sharedSettingsOf({ members, groups }: Roster, settings: Election
   const ids = members.map(({ id }) => id).sort();
   const prefixes = sha256Hex(latin1Bytes(groups.map(({ prefix }) => prefix).join())).slice(0, 16);
   const timings = `${heartbeatMs}/${downAfterMs}/${electionTimeoutMs}`;
-  return `timings ${timings}, members ${ids.join("/")}, prefixes ${prefixes}${sync}`;
+  // A member of 0.12.0 reads no protocol version, but logs that this text differs from its own.
+  const streams = groups.length > 1 ? ", scopes as in 0.13.0" : "";
+  return `timings ${timings}, members ${ids.join("/")}, prefixes ${prefixes}${sync}${streams}`;
 }

@@ -4,7 +4,7 @@ import { mark } from "../base/mark.ts";
 import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { ThreadContext } from "../server/context.ts";
 import type { Topic } from "../server/threads/control/rpc.ts";
-import type { Feed } from "./filtered/feed.ts";
+import type { Follower } from "./filtered/copies.ts";
 import type { Primary } from "./primary.ts";
 
 /** Runs `drain` for this many milliseconds. */
@@ -48,7 +48,7 @@ export function drain(
 export function warnOfLaggards(
   context: ThreadContext,
   primary: Primary,
-  feeds: readonly Feed[],
+  followers: readonly Follower[],
   offset: number,
 ): void {
   const replicas = [...primary.replicas.values()];
@@ -62,9 +62,11 @@ export function warnOfLaggards(
     else if (confirmed < offset)
       warn(replica.name, `has not confirmed the last ${offset - confirmed} bytes`);
   }
-  for (const feed of feeds)
-    if (feed.kind === "scope" && primary.progress.offsetOf(feed) < offset)
-      warn(feed.name.split("/")[0]!, "has not confirmed the last writes of a scope");
+  const behind = followers.filter(
+    (one) => one.kind === "scope" && primary.progress.offsetOf(one) < offset,
+  );
+  for (const member of new Set(behind.map(({ name }) => name.split("/")[0]!)))
+    warn(member, "has not confirmed the last writes of a scope");
   const nodes = context.replication.primary === null ? context.cluster?.nodes : undefined;
   for (const { id, ip, primary: index, tcpPort, tlsPort } of nodes ?? []) {
     // Redis does not name its node.

@@ -61,16 +61,21 @@ export class Progress {
     return offset >= 0 && offset <= this.logEnd() ? offset : -1;
   }
 
-  /**
-   * Records a follower's offset. Only a feed's offset can fall, since a feed may send a new copy
-   * over the same connection.
-   */
+  /** Records a replica's offset, which never falls. */
   acknowledge(follower: Downstream, claimed: number): void {
-    const row = this.rows.get(follower);
-    if (row === undefined) return;
+    if (this.plausible(claimed) > this.offsetOf(follower)) this.acknowledgeAll([follower], claimed);
+  }
+
+  /** Records the offset of a member's groups. It falls to -1 while the member's file fails. */
+  acknowledgeAll(followers: readonly Downstream[], claimed: number): void {
     const offset = this.plausible(claimed);
-    if (offset > row.offset) row.keptUpMs = this.nowMs;
-    if (offset > row.offset || follower.kind !== "replica") row.offset = offset;
+    const { nowMs } = this;
+    for (const follower of followers) {
+      const row = this.rows.get(follower);
+      if (row === undefined) continue;
+      if (offset > row.offset) row.keptUpMs = nowMs;
+      row.offset = offset;
+    }
   }
 
   /** The follower's acknowledged offset; -1 if it has acknowledged nothing, or is gone. */

@@ -165,6 +165,7 @@ export class ReplicationManager {
       changedEnd: () => persistence.journals.changedEnd,
       askAll: () => {
         if (!this.primary.isLeaving) this.primary.askAll();
+        this.copies.askAll();
       },
       progress: this.primary.progress,
       wake: parts.wake,
@@ -434,7 +435,7 @@ export class ReplicationManager {
     this.primary.giveUpSyncs();
     // The scopes that this member follows go on writing to its log during the drain.
     const ownEnd = Math.min(drained, changedEndOf(this.journal));
-    warnOfLaggards(context, this.primary, this.copies.feeds, ownEnd);
+    warnOfLaggards(context, this.primary, this.copies.followers, ownEnd);
     if (write !== null) this.journal?.file?.note(line);
     this.journal?.file?.note(noteOf(position));
     if (write === null) return position;

@@ -72,7 +72,11 @@ class ThreadReplication implements Replication {
 
   acknowledged(client: number, offset: number, synced: number): void {
     this.manager?.primary.acknowledged(client, offset, synced);
-    this.manager?.copies.acknowledged(client, offset);
+    this.manager?.copies.acknowledged(client);
+  }
+
+  requestScopes(client: number, text: string): void {
+    this.manager?.copies.request(client, text);
   }
 
   acknowledge(): void {

@@ -51,8 +51,10 @@ export function countFiles({ config, replicationStatus }: ThreadContext, offset:
   return Math.max(synced, replicationStatus.get("log_synced_ahead")) >= offset ? 1 : 0;
 }
 
-function isAnyBehind({ replication, replicationStatus }: ThreadContext, offset: number): boolean {
-  return replication.replicas.some(({ row }) => replicationStatus.appliedBy(row) < offset);
+function isAnyBehind(context: ThreadContext, offset: number): boolean {
+  const { groups, replication } = context;
+  const members = groups?.isDivided ? groups.roster.members.length - 1 : 0;
+  return countReplicas(context, offset, false) < replication.replicas.length + members;
 }
 
 function isReached(context: ThreadContext, { demand, offset }: Waiter): boolean {

@@ -4,7 +4,7 @@
  * renews them stands still.
  */
 
-import { equalBytes, latin1Bytes } from "../base/bytes.ts";
+import { latin1Bytes } from "../base/bytes.ts";
 import { hostAndPort, type Roster } from "../config/roster.ts";
 import type { Clock } from "../env/env.ts";
 import { sha1Hex } from "../env/sha1.ts";
@@ -106,12 +106,20 @@ export class GroupMap {
     return this.prefixes.length > 1;
   }
 
+  /** A binary search, since a roster's prefixes are sorted and do not overlap. */
   groupOf(source: Uint8Array, start: number, end: number): number {
     const { prefixes } = this;
-    for (let group = 1; group < prefixes.length; group++) {
+    let low = PRIMARY_GROUP + 1;
+    let high = prefixes.length;
+    while (low < high) {
+      const group = (low + high) >> 1;
       const prefix = prefixes[group]!;
-      const last = start + prefix.length;
-      if (last <= end && equalBytes(source, start, last, prefix, 0, prefix.length)) return group;
+      const shared = Math.min(prefix.length, end - start);
+      let at = 0;
+      while (at < shared && source[start + at] === prefix[at]) at++;
+      if (at === prefix.length) return group;
+      if (at === shared || source[start + at]! < prefix[at]!) high = group;
+      else low = group + 1;
     }
     return PRIMARY_GROUP;
   }

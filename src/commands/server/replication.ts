@@ -89,6 +89,9 @@ function takeOption(session: Session, args: Args, i: number, about: ReplicaOptio
     case "zerohop-filter":
       about.subscription = args.text(value);
       return null;
+    case "zerohop-scopes":
+      replication.requestScopes(session.id, args.text(value));
+      return UNANSWERED;
     case "rdb-filter-only":
       return takeFilter(args.text(value), about);
     default:
@@ -109,7 +112,7 @@ function takeFilter(text: string, about: ReplicaOptions): string | null {
 function reportOf({ server }: Session, groups: GroupMap): string {
   const { election, rows } = groups.view;
   const isPrimary = groups.isOwn(PRIMARY_GROUP) && groups.leaseLeftMs(PRIMARY_GROUP) > 0;
-  // With scopes, a member has a link for each of them, and none for the whole log.
+  // With scopes, a member has a link to each owner, and none for the whole log.
   const isLinked = groups.isDivided
     ? rows[PRIMARY_GROUP]!.owner !== "" && 2 * election.alive > groups.roster.members.length
     : server.replication.primary?.state === "connected";

@@ -89,6 +89,10 @@ export class SpilledLog {
     return piece;
   }
 
+  has(offset: number): boolean {
+    return offset >= this.start && offset < this.start + this.positions.length * this.pieceBytes;
+  }
+
   /** Drops the pieces that end at or before an offset. */
   dropBefore(offset: number): void {
     while (!this.isEmpty && this.start + this.pieceBytes <= offset) {

@@ -293,10 +293,17 @@ export class StreamLog {
     this.grown();
   }
 
+  /** Whether a reader that may spill can begin at this offset. */
+  has(offset: number): boolean {
+    if (offset >= this.start) return offset <= this.end;
+    return this.spilled?.has(offset) === true;
+  }
+
   /** Adds a reader, whose offset must still be within the log. */
   add(reader: LogReader): void {
     this.claim();
-    assert(reader.offset >= this.start && reader.offset <= this.end, "a reader outside of the log");
+    const isReadable = reader.maySpill || reader.offset >= this.start;
+    assert(isReadable && this.has(reader.offset), "a reader outside of the log");
     this.readers.add(reader);
   }
 

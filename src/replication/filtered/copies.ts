@@ -6,50 +6,76 @@
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { dropKeys } from "../../server/drop-keys.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
-import { Feed, type FeedSource } from "./feed.ts";
+import { CopyFeed } from "./copy-feed.ts";
+import type { Feed, FeedSource } from "./feed.ts";
 import { choiceOf, type Filter, type Position, parseSubscription } from "./filter.ts";
 import { FilteredReplica, type FollowPlan } from "./filtered-replica.ts";
-import { ScopeMessages } from "./scope-messages.ts";
+import type { FollowedScope, ScopePlan } from "./followed-scope.ts";
+import type { FrameQueue } from "./frame-queue.ts";
+import { OwnerStream } from "./owner-stream.ts";
+import { type JoinedGroup, ScopeFeed } from "./scope-feed.ts";
+import { parseScopeSubscription } from "./scope-protocol.ts";
+
+/** A member that is sent a copy, or the changes of one group. */
+export type Follower = CopyFeed | JoinedGroup;
 
 export class Copies {
-  /** Returns an error if the replica may not copy these keys from this server, or null. */
-  refusal: (filter: Filter, name: string) => string | null = () => null;
-  /** Called when a replica acknowledges an offset. */
+  /** Whether the follower with this name may have its keys from this server. */
+  admits: (name: string) => boolean = () => true;
+  /** Called when a follower of scopes has advanced or left. */
   heard: () => void = () => {};
+  /** The newest stream to each member, by its ID. */
+  readonly scopeFeeds: Map<string, ScopeFeed> = new Map();
   private readonly parts: JournalDeps;
   private readonly source: FeedSource;
   private readonly feedsByClient: Map<number, Feed> = new Map();
   private replicas: FilteredReplica[] = [];
-  private readonly messagesByMember: Map<string, ScopeMessages> = new Map();
+  /** One for each log that is followed, and for each member's last: it knows what was heard. */
+  private ownerStreams: OwnerStream[] = [];
 
   constructor(parts: JournalDeps, source: FeedSource) {
     this.parts = parts;
     this.source = source;
   }
 
-  /** The filtered replicas that follow this server. */
-  get feeds(): readonly Feed[] {
-    return [...this.feedsByClient.values()];
+  get followers(): readonly Follower[] {
+    const copies = [...this.feedsByClient.values()].filter((feed) => feed instanceof CopyFeed);
+    return [...copies, ...this.scopeFeeds.values().flatMap(({ joined }) => joined.values())];
   }
 
   follow(plan: FollowPlan): FilteredReplica {
-    const replica = new FilteredReplica(this.parts, plan, () => this.replicas);
+    const replica = new FilteredReplica(this.parts, plan);
     this.replicas.push(replica);
     return replica;
   }
 
-  /** The receiver of what is published on a member of the quorum. */
-  messagesOf(member: string): ScopeMessages {
-    const least = (id: string): number => Math.min(...this.replicas.map((one) => one.offsetIn(id)));
-    const messages = this.messagesByMember.get(member) ?? new ScopeMessages(this.parts, least);
-    this.messagesByMember.set(member, messages);
-    return messages;
+  followScope(plan: ScopePlan): FollowedScope {
+    const { parts, source } = this;
+    const { history, member } = plan.endpoint;
+    const known = this.ownerStreams.find(({ endpoint }) => endpoint.history === history);
+    if (known !== undefined) return known.follow(plan);
+    const stream = new OwnerStream(parts, plan.endpoint, {
+      follow: (copy) => this.follow(copy),
+      journal: () => source.keepBacklog(),
+      advanced: () => source.progress.pollSoon(),
+    });
+    const others = this.ownerStreams.filter(
+      (one) => one.endpoint.member !== member || !one.isUnused,
+    );
+    this.ownerStreams = [...others, stream];
+    return stream.follow(plan);
   }
 
-  /** Calls back once every filtered replica here has applied all data that reached this machine. */
-  whenApplied(done: () => void, [first, ...rest]: FilteredReplica[] = this.replicas): void {
-    if (first === undefined) done();
-    else first.whenApplied(() => this.whenApplied(done, rest));
+  /** Calls back once all data of other servers' keys that has reached this machine is applied. */
+  whenApplied(done: () => void): void {
+    const next = ([first, ...rest]: FrameQueue[]): void =>
+      first === undefined ? done() : first.whenApplied(() => next(rest));
+    next([...this.replicas, ...this.ownerStreams].map(({ queue }) => queue));
+  }
+
+  /** Asks the followers of scopes for their offsets at the end of the log. */
+  askAll(): void {
+    for (const feed of this.scopeFeeds.values()) feed.ask();
   }
 
   /** Finds the position in this server's log after every write that has begun. */
@@ -59,6 +85,7 @@ export class Copies {
     const found = (): void => {
       journal.merge.forgetDatabase();
       const position = { id: context.replication.id, offset: journal.log.end, database: 0 };
+      this.askAll();
       soon(() => done(position));
     };
     afterInFlightWrites(() => journal.mark(found));
@@ -73,30 +100,49 @@ export class Copies {
   attach(client: StreamClient, subscription: string): string | null {
     const { feedsByClient, parts } = this;
     if (feedsByClient.has(client.id)) return null;
-    const wanted = parseSubscription(subscription);
-    if (wanted === null) return "ERR Invalid zerohop-filter";
     if (parts.context.replication.primary !== null) return "ERR A replica serves no filter";
-    const refusal = this.refusal(wanted.filter, wanted.name);
-    if (refusal !== null) return refusal;
-    const feed = new Feed(parts, this.source, client, wanted);
+    const feed = this.openFeed(client, subscription);
+    if (typeof feed === "string") return feed;
     feedsByClient.set(client.id, feed);
     client.beginStream({
       drained: () => feed.drained(),
       closed: () => {
         feedsByClient.delete(client.id);
+        if (this.scopeFeeds.get(feed.name) === feed) this.scopeFeeds.delete(feed.name);
         feed.close();
-        if (feed.kind === "scope") parts.soon(this.heard);
       },
     });
-    parts.soon(() => feed.begin(wanted.from));
     return null;
   }
 
-  acknowledged(client: number, offset: number): void {
+  /** Returns the feed, or the error. */
+  private openFeed(client: StreamClient, subscription: string): Feed | string {
+    const { parts, source } = this;
+    const scopes = parseScopeSubscription(subscription);
+    if (scopes !== null && parts.context.groups?.isDivided) {
+      const feed = new ScopeFeed(parts, source, client, this, scopes);
+      this.scopeFeeds.get(feed.name)?.close();
+      this.scopeFeeds.set(feed.name, feed);
+      parts.soon(() => feed.begin());
+      return feed;
+    }
+    const wanted = parseSubscription(subscription);
+    if (wanted === null) return "ERR Invalid zerohop-filter";
+    if (!this.admits(wanted.name)) return "ERR This member does not own the scope";
+    const feed = new CopyFeed(parts, source, client, wanted);
+    parts.soon(() => feed.begin(wanted.from));
+    return feed;
+  }
+
+  /** No source waits for the offset of a copy or of slots, so this only shows a live link. */
+  acknowledged(client: number): void {
+    this.feedsByClient.get(client)?.heard();
+  }
+
+  /** See scope-protocol.ts. */
+  request(client: number, text: string): void {
     const feed = this.feedsByClient.get(client);
-    if (feed === undefined) return;
-    feed.heard(offset);
-    this.heard();
+    if (feed instanceof ScopeFeed) feed.request(text);
   }
 
   tick(): void {
@@ -104,12 +150,12 @@ export class Copies {
     for (const feed of this.feedsByClient.values()) feed.tick();
     this.replicas = this.replicas.filter(({ state }) => state !== "stopped");
     for (const replica of this.replicas) replica.tick();
-    for (const messages of this.messagesByMember.values()) messages.publish();
+    for (const stream of this.ownerStreams) stream.tick();
   }
 
   /** Called when the whole server becomes a replica. */
   closeAll(): void {
-    for (const feed of this.feeds) feed.close();
+    for (const feed of this.feedsByClient.values()) feed.close();
     for (const replica of this.replicas) replica.stop();
   }
 }

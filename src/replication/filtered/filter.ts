@@ -5,28 +5,19 @@
  *   +COPY                                   drop the filter's keys; a full copy follows
  *   +PART <bytes> <keys so far>             commands that build keys of the copy
  *   +AT <bytes> <id> <offset> <database>    commands that bring the keys to this position
- *   +CURRENT                                for scopes with `min-sync-replicas`: the frames so far
- *                                           hold every write from before this link or copy
- *   +MESSAGES <bytes>                       with `takesMessages`: what the source's clients have
- *                                           published up to the next +AT. Each command follows a
- *                                           line `<offset> <bytes>` (scope-messages.ts)
  *
  * The commands follow the line, and no transaction spans frames. An empty line is a heartbeat. The
- * replica answers `REPLCONF ACK <offset>`. There are two annotations among the commands:
+ * heartbeat of the replica is `REPLCONF ACK <offset>`.
  *
- *   #FLUSHED              the preceding changes came from a FLUSHALL
- *   #EVERYWHERE <offset>  the next command is on whole databases and outside a transaction, so
- *                         every stream has it at this offset (rendezvous.ts)
+ * Slots get their later changes on the same link. The link of a scope ends with its copy, and keeps
+ * the source's log from there until the scope has joined its owner's stream (scope-protocol.ts).
  */
 
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
 import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import type { LibraryInfo } from "../../commands/core/hosts/scripting.ts";
-import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
-
-export const FLUSHED_NOTE = "#FLUSHED\r\n";
-export const EVERYWHERE_NOTE = "#EVERYWHERE ";
+import { ALL_KEYS, type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 
 export type Filter =
   | { readonly kind: "slots"; readonly ranges: readonly SlotRange[] }
@@ -47,10 +38,6 @@ export type Subscription = {
   readonly name: string;
   /** The position of the replica's keys; null if it needs a copy. */
   readonly from: Position | null;
-  /** Only a source of 0.11.0 reads it. Without it, each flush there forces a new copy. */
-  readonly runsFlushes?: boolean;
-  /** For a scope: messages come in frames of their own, whatever the filter. */
-  readonly takesMessages?: boolean;
   /**
    * For slots: the names (see `namesOf`) that the replica's libraries use. A copy skips libraries
    * that clash with these names.
@@ -84,35 +71,33 @@ export function takesKeyless(filter: Filter): boolean {
   return filter.kind === "prefixes" && filter.isInverse;
 }
 
-/** True if the filters cover every scope and the keys outside all scopes. */
-export function coverAllKeys(filters: readonly Filter[]): boolean {
-  const scopes = filters.filter((filter) => filter.kind === "prefixes");
-  const taken = scopes.flatMap(({ isInverse, prefixes }) => (isInverse ? [] : prefixes));
-  return scopes.some(
-    ({ isInverse, prefixes }) => isInverse && prefixes.every((one) => taken.includes(one)),
-  );
+/** The keys of several groups of one quorum. */
+export function choiceOfAll(filters: readonly PrefixFilter[]): KeyChoice {
+  const taken = filters.flatMap(({ isInverse, prefixes }) => (isInverse ? [] : prefixes));
+  const outside = filters.find(({ isInverse }) => isInverse);
+  const prefixes = outside?.prefixes.filter((one) => !taken.includes(one)) ?? taken;
+  if (outside !== undefined && prefixes.length === 0) return ALL_KEYS;
+  return choiceOf({ kind: "prefixes", prefixes, isInverse: outside !== undefined });
+}
+
+export function isPosition({ database, id, offset }: Position): boolean {
+  return typeof id === "string" && [offset, database].every(Number.isSafeInteger);
 }
 
 /** Null if the text is not a valid subscription. */
 export function parseSubscription(text: string): Subscription | null {
   try {
-    const { filter, from, hasIndexes, name, takenNames, takesMessages } = JSON.parse(
-      text,
-    ) as Subscription;
+    const { filter, from, hasIndexes, name, takenNames } = JSON.parse(text) as Subscription;
     const isFilter =
       filter.kind === "slots"
         ? filter.ranges.every(isSlotRange)
         : filter.prefixes.every((prefix) => typeof prefix === "string");
-    const isPosition =
-      from === null ||
-      (typeof from.id === "string" && [from.offset, from.database].every(Number.isSafeInteger));
-    if (!isFilter || !isPosition || typeof name !== "string") return null;
+    if (!isFilter || (from !== null && !isPosition(from)) || typeof name !== "string") return null;
     const subscription = {
       filter,
       from,
       name,
       ...(hasIndexes === true && { hasIndexes }),
-      ...(takesMessages === true && { takesMessages }),
     };
     return Array.isArray(takenNames) ? { ...subscription, takenNames } : subscription;
   } catch {

@@ -1,96 +1,142 @@
-/** Extracts the commands that affect a filter's keys from this server's log. */
+/** Extracts the commands that affect some of the keys from a log. */
 import { Args } from "../../base/args.ts";
-import { latin1Bytes } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import type { Command } from "../../commands/core/command.ts";
 import { KEY_RO, KeyList } from "../../commands/core/key-specs.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
 import { isRelayed } from "../../commands/pubsub/relayed.ts";
 import { KEYS_FLUSHED } from "../../commands/server/propagate-databases.ts";
-import type { KeyChoice } from "../../keyspace/key-choice.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import { RequestText } from "../../protocol/request-text.ts";
-import { choiceOf, EVERYWHERE_NOTE, type Filter, FLUSHED_NOTE, takesKeyless } from "./filter.ts";
+import { type GroupMap, PRIMARY_GROUP } from "../../topology/group-map.ts";
+import { choiceOf, type Filter } from "./filter.ts";
 
 const CR = 13;
 const ZERO = 48;
 const STAR = 42;
 const MULTI: Uint8Array = requestBytes(["MULTI"]);
 
-export class Sieve {
+/** An offset between two entries of a log, and the database that is selected there. */
+export type Place = { readonly offset: number; readonly database: number };
+
+export type Selection = {
+  /** The election groups whose keys are selected; null for slots. */
+  readonly groups: readonly number[] | null;
+  /** The source's own messages pass if they end after this offset. */
+  readonly messagesFrom: number;
+  /** The group of a selected key, which is 0 for slots; -1 for any other key. */
+  groupOf(source: Uint8Array, start: number, end: number): number;
+};
+
+/** What some commands have changed. */
+export type Changes = { readonly groups: readonly number[]; readonly hasFlushedAll: boolean };
+
+export type SieveOutput = {
+  /**
+   * The sieve has advanced from the offset `from`. The commands begin with a SELECT if they need
+   * one. The arguments are valid only during the call.
+   */
+  sifted(commands: Uint8Array, changes: Changes, from: number): void;
+};
+
+export function slotSelection(filter: Filter): Selection {
+  const { hasSlot } = choiceOf(filter);
+  return {
+    groups: null,
+    messagesFrom: Number.POSITIVE_INFINITY,
+    groupOf: (source, start, end) => (hasSlot(keySlot(source, start, end)) ? 0 : -1),
+  };
+}
+
+export function groupSelection(
+  map: Pick<GroupMap, "groupOf" | "prefixes">,
+  groups: readonly number[],
+  messagesFrom: number,
+): Selection {
+  const selected = map.prefixes.map((_, group) => (groups.includes(group) ? group : -1));
+  return {
+    groups,
+    messagesFrom,
+    groupOf: (source, start, end) => selected[map.groupOf(source, start, end)]!,
+  };
+}
+
+export class Sieve implements Place {
   /** The offset up to which the log is sifted. It never lies within a transaction. */
-  offset: number;
-  database: number;
+  offset = 0;
+  database = 0;
   /** Why sifting stopped at `offset`, such as a command that the replica cannot run; else "". */
   obstacle = "";
+  readonly selection: Selection;
   private readonly commands: CommandTable;
-  private readonly choice: KeyChoice;
-  private readonly takesKeyless: boolean;
-  private readonly isOfSlots: boolean;
+  private readonly target: SieveOutput;
   private readonly input: RequestText = new RequestText();
   private readonly output: RequestText = new RequestText();
-  /** The body of the next +MESSAGES frame. Null if the replica takes none. */
-  private readonly messages: RequestText | null;
+  private readonly changes: { groups: number[]; hasFlushedAll: boolean } = {
+    groups: [],
+    hasFlushedAll: false,
+  };
   private readonly args: Args = new Args();
   private readonly keys: KeyList = new KeyList();
   /** Offset of the first byte of the input, and the index of the next one to read. */
-  private inputOffset: number;
+  private inputOffset = 0;
   private at = 0;
-  /** The number of output bytes that stem from log entries before `offset`. */
-  private wholeBytes = 0;
-  private wholeMessageBytes = 0;
-  private inputDatabase: number;
+  private inputDatabase = 0;
   private outputDatabase = -1;
   private transaction: "none" | "unsent" | "sent" = "none";
 
-  constructor(
-    commands: CommandTable,
-    filter: Filter,
-    offset: number,
-    database: number,
-    takesMessages = false,
-  ) {
+  constructor(commands: CommandTable, selection: Selection, from: Place, target: SieveOutput) {
     this.commands = commands;
-    this.choice = choiceOf(filter);
-    this.takesKeyless = takesKeyless(filter);
-    this.isOfSlots = filter.kind === "slots";
-    this.messages = takesMessages ? new RequestText() : null;
+    this.selection = selection;
+    this.target = target;
+    this.moveTo(from);
+  }
+
+  /** The sieve holds no bytes of an incomplete command or transaction. */
+  get isWhole(): boolean {
+    return this.inputOffset + this.input.length === this.offset;
+  }
+
+  /** Continues at another place, and forgets any incomplete command or transaction. */
+  moveTo({ database, offset }: Place): void {
     this.offset = offset;
     this.inputOffset = offset;
     this.database = database;
     this.inputDatabase = database;
+    this.outputDatabase = -1;
+    this.transaction = "none";
+    this.input.clear();
+    this.output.clear();
+    this.changes.groups.length = 0;
+    this.changes.hasFlushedAll = false;
   }
 
-  /** Takes the next bytes of the log. Returns the commands between the old and the new `offset`. */
-  sift(bytes: Uint8Array): Uint8Array {
-    const { input, output } = this;
+  /**
+   * Takes the next bytes of the log, and returns how many. If they end any command or transaction,
+   * it takes them only up to the last such end.
+   */
+  sift(bytes: Uint8Array): number {
+    const { input, offset: from, output } = this;
+    const bytesOffset = this.inputOffset + input.length;
     input.raw(bytes);
     let start = 0;
+    let wholeBytes = 0;
     for (this.at = 0; this.readRequest(); start = this.at) {
       this.decide(start);
       if (this.obstacle !== "") break;
       if (this.transaction !== "none") continue;
       this.offset = this.inputOffset + this.at;
       this.database = this.inputDatabase;
-      this.wholeBytes = output.length;
-      this.wholeMessageBytes = this.messages?.length ?? 0;
+      wholeBytes = output.length;
     }
-    input.dropFirst(start);
-    this.inputOffset += start;
-    const picked = output.bytes.slice(0, this.wholeBytes);
-    output.dropFirst(this.wholeBytes);
-    this.wholeBytes = 0;
-    return picked;
-  }
-
-  /** Returns the messages before `offset` that no earlier call has returned, or null for none. */
-  takeMessages(): Uint8Array | null {
-    const { messages, wholeMessageBytes } = this;
-    if (messages === null || wholeMessageBytes === 0) return null;
-    const picked = messages.bytes.slice(0, wholeMessageBytes);
-    messages.dropFirst(wholeMessageBytes);
-    this.wholeMessageBytes = 0;
-    return picked;
+    if (this.offset === from) {
+      input.dropFirst(start);
+      this.inputOffset += start;
+      return bytes.length;
+    }
+    this.target.sifted(output.bytes.subarray(0, wholeBytes), this.changes, from);
+    this.moveTo(this);
+    return this.offset - bytesOffset;
   }
 
   /**
@@ -136,42 +182,34 @@ export class Sieve {
     const command = this.commands.logged(args);
     if (command === null || !command.takes(args.count)) return;
     const { name } = command;
-    const isFlushed = name === "ping" && args.count === 2 && args.is(1, KEYS_FLUSHED);
     if (command.hasKeys) this.decideByKeys(command, start);
-    else if (isFlushed) this.output.raw(latin1Bytes(FLUSHED_NOTE));
     else if (name === "select") this.inputDatabase = args.integer(1) ?? 0;
     else if (name === "multi") this.transaction = "unsent";
     else if (name === "exec") {
       if (this.transaction === "sent") this.pass(start);
       this.transaction = "none";
-    } else if (command.spec.writes === "all keys") this.decideOnDatabases(name, start);
+    } else if (this.selection.groups !== null) this.decideForGroups(command, start);
     // A slot migration sends search indexes only with a full copy, so a search command forces a new
     // copy. FT._RESTORE is exempt: it concerns slots that this server imports.
-    else if (this.isOfSlots && command.spec.group === "search" && name !== "ft._restore")
-      this.obstacle = name;
-    else this.decideOnKeyless(name, start);
+    else if (command.spec.group === "search" && name !== "ft._restore") this.obstacle = name;
+    else if (command.spec.writes === "all keys") this.obstacle = name;
   }
 
-  private decideOnKeyless(name: string, start: number): void {
-    const { args, at, input, messages } = this;
-    if (messages === null || (name !== "publish" && name !== "spublish")) {
-      if (this.takesKeyless && name !== "ping" && name !== "replconf") this.pass(start);
-    } else if (!isRelayed(args)) {
-      messages.raw(latin1Bytes(`${this.inputOffset + at} ${at - start}\r\n`));
-      messages.raw(input.bytes.subarray(start, at));
+  /** For a command without keys. */
+  private decideForGroups({ name, spec }: Command, start: number): void {
+    const { args, changes, selection } = this;
+    const groups = selection.groups!;
+    const isFlushNotice = name === "ping" && args.count === 2 && args.is(1, KEYS_FLUSHED);
+    if (name === "publish" || name === "spublish") {
+      if (this.inputOffset + this.at > selection.messagesFrom && !isRelayed(args)) this.pass(start);
+    } else if (isFlushNotice || spec.writes === "all keys") {
+      for (const group of groups) this.change(group);
+      changes.hasFlushedAll ||= isFlushNotice || name === "flushall";
+      if (!isFlushNotice) this.pass(start);
+    } else if (name !== "ping" && name !== "replconf" && groups.includes(PRIMARY_GROUP)) {
+      this.change(PRIMARY_GROUP);
+      this.pass(start);
     }
-  }
-
-  private decideOnDatabases(name: string, start: number): void {
-    if (this.isOfSlots) {
-      this.obstacle = name;
-      return;
-    }
-    this.prepare();
-    if (this.transaction === "none")
-      this.output.raw(latin1Bytes(`${EVERYWHERE_NOTE}${this.offset}\r\n`));
-    this.pass(start);
-    if (name === "flushall") this.output.raw(latin1Bytes(FLUSHED_NOTE));
   }
 
   private decideByKeys(command: Command, start: number): void {
@@ -181,9 +219,12 @@ export class Sieve {
     let chosen = 0;
     let isWritten = false;
     for (let k = 0; k < keys.count; k++) {
-      if (!this.isChosen(keys.at[k]!)) continue;
+      const group = this.groupOf(keys.at[k]!);
+      if (group < 0) continue;
       chosen++;
-      isWritten ||= (keys.flags[k]! & KEY_RO) === 0;
+      if ((keys.flags[k]! & KEY_RO) !== 0) continue;
+      isWritten = true;
+      this.change(group);
     }
     if (!isWritten) return;
     if (chosen === keys.count) this.pass(start);
@@ -191,13 +232,14 @@ export class Sieve {
     else this.obstacle = `${command.name} with keys outside of the filter`;
   }
 
-  private isChosen(i: number): boolean {
-    const { args, choice } = this;
-    const start = args.start[i]!;
-    const end = args.end[i]!;
-    return (
-      choice.hasName(args.buffer, start, end) && choice.hasSlot(keySlot(args.buffer, start, end))
-    );
+  private groupOf(i: number): number {
+    const { args } = this;
+    return this.selection.groupOf(args.buffer, args.start[i]!, args.end[i]!);
+  }
+
+  private change(group: number): void {
+    const { groups } = this.changes;
+    if (!groups.includes(group)) groups.push(group);
   }
 
   /** Writes the MULTI and the SELECT that the next command needs. */
@@ -209,12 +251,15 @@ export class Sieve {
     }
     if (this.outputDatabase === this.inputDatabase) return;
     this.outputDatabase = this.inputDatabase;
-    output.raw(requestBytes(["SELECT", String(this.inputDatabase)]));
+    output.begin(2);
+    output.text("SELECT");
+    output.integer(this.inputDatabase);
   }
 
   private pass(start: number): void {
+    const { input, output } = this;
     this.prepare();
-    this.output.raw(this.input.bytes.subarray(start, this.at));
+    output.rest(input.bytes, input.view, start, this.at);
   }
 
   private passPart(chosen: number, wordsPerKey: number): void {
@@ -225,7 +270,7 @@ export class Sieve {
     output.begin(1 + chosen * wordsPerKey);
     put(0);
     for (let i = 1; i < args.count; i += wordsPerKey) {
-      if (this.isChosen(i)) for (let n = 0; n < wordsPerKey; n++) put(i + n);
+      if (this.groupOf(i) >= 0) for (let n = 0; n < wordsPerKey; n++) put(i + n);
     }
   }
 }

@@ -8,6 +8,7 @@ test("a part reuses the buffer of one that has run, until the copy is over", () 
   const frames: Frame[] = [];
   const link = new SourceLink({ write: () => true } as unknown as Link, [["PSYNC"]], {
     heard() {},
+    read() {},
     frame: (frame) => frames.push(frame),
     lost: assert.fail,
   });

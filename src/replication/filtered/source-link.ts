@@ -1,26 +1,30 @@
-/** One connection of a filtered replica to its source: the handshake, then frames (filter.ts). */
+/** One link to a source: the handshake, then frames (filter.ts, scope-protocol.ts). */
 import { latin1 } from "../../base/bytes.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import { REPLY_BYTES_MAX } from "../../limits.ts";
 import { requestBytes } from "../../protocol/request.ts";
 import type { Position } from "./filter.ts";
+import { type Notice, parseNotice } from "./scope-protocol.ts";
 
 const LF = 10;
-const LINE_BYTES_MAX = 1024;
+/** Room for the tickets of all scopes. */
+const LINE_BYTES_MAX = 2048;
+const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** The buffer of a larger frame is used once. */
 const REUSED_BYTES_MAX = 1 << 18;
 
 export type Frame = { readonly commands: Uint8Array } & (
   | { readonly kind: "copy" }
-  | { readonly kind: "current" }
-  | { readonly kind: "messages" }
   | { readonly kind: "part"; readonly keys: number }
-  | { readonly kind: "at"; readonly position: Position; readonly messages?: Uint8Array }
+  | { readonly kind: "at"; readonly position: Position; readonly changes: string }
+  | Notice
 );
 
 export type SourceEvents = {
   heard(bytes: number): void;
   frame(frame: Frame): void;
+  /** Follows the last frame of each read. */
+  read(): void;
   lost(reason: string): void;
 };
 
@@ -32,8 +36,6 @@ export class SourceLink implements LinkHandler {
   private line = "";
   private frame: Frame | null = null;
   private filled = 0;
-  /** They wait for their +AT, so that a broken link brings both or neither. */
-  private messages: Uint8Array | null = null;
   /** The buffers of parts that have run. New ones for a whole copy would keep V8 collecting. */
   private readonly spares: ArrayBufferLike[] = [];
   private state: "handshake" | "reading" | "paused" | "closed" = "handshake";
@@ -50,8 +52,14 @@ export class SourceLink implements LinkHandler {
     this.link.write(bytes, 0, bytes.length);
   }
 
-  acknowledge(offset: number): void {
-    if (this.state !== "handshake") this.send(["REPLCONF", "ACK", String(offset)]);
+  /** The source has accepted the subscription, and the link is not closed. */
+  get isOpen(): boolean {
+    return this.state === "reading" || this.state === "paused";
+  }
+
+  /** Sends a REPLCONF that has no reply, if the link is open. */
+  tell(option: string, value: string): void {
+    if (this.isOpen) this.send(["REPLCONF", option, value]);
   }
 
   pause(isOn: boolean): void {
@@ -77,18 +85,12 @@ export class SourceLink implements LinkHandler {
       frame.commands.set(chunk.subarray(at, end), this.filled);
       this.filled += end - at;
       at = end;
-      if (this.filled < frame.commands.length) return;
+      if (this.filled < frame.commands.length) break;
       this.frame = null;
       this.filled = 0;
-      this.pass(frame);
+      this.events.frame(frame);
     }
-  }
-
-  private pass(frame: Frame): void {
-    const { messages } = this;
-    this.messages = frame.kind === "messages" ? frame.commands : null;
-    if (frame.kind === "at" && messages !== null) this.events.frame({ ...frame, messages });
-    else if (frame.kind !== "messages") this.events.frame(frame);
+    this.events.read();
   }
 
   private takeLine(bytes: Uint8Array): number {
@@ -134,14 +136,16 @@ function bufferFor(bytes: number, spare: ArrayBufferLike | undefined): Uint8Arra
 }
 
 function frameOf(line: string, spares: ArrayBufferLike[]): Frame | null {
-  if (!/^\+(?:COPY|CURRENT|PART \d+ \d+|MESSAGES \d+|AT \d+ \w+ \d+ \d+)$/.test(line)) return null;
-  const [word, bytes = "0", third = "", offset, database] = line.split(" ");
-  if (Number(bytes) > REPLY_BYTES_MAX) return null;
-  const commands = bufferFor(Number(bytes), word === "+PART" ? spares.pop() : undefined);
-  if (word === "+COPY") return { kind: "copy", commands };
-  if (word === "+CURRENT") return { kind: "current", commands };
-  if (word === "+MESSAGES") return { kind: "messages", commands };
-  if (word === "+PART") return { kind: "part", commands, keys: Number(third) };
-  const position = { id: third, offset: Number(offset), database: Number(database) };
-  return { kind: "at", commands, position };
+  const [, bytes, id, offset, database, changes = "", partBytes, keys] =
+    /^\+(?:AT (\d+) (\w+) (\d+) (\d+)(?: (\S+))?|PART (\d+) (\d+))$/.exec(line) ?? [];
+  const length = Number(bytes ?? partBytes ?? 0);
+  if (length > REPLY_BYTES_MAX) return null;
+  if (id !== undefined) {
+    const position = { id, offset: Number(offset), database: Number(database) };
+    return { kind: "at", commands: bufferFor(length, undefined), position, changes };
+  }
+  if (keys !== undefined)
+    return { kind: "part", commands: bufferFor(length, spares.pop()), keys: Number(keys) };
+  const notice = line === "+COPY" ? ({ kind: "copy" } as const) : parseNotice(line);
+  return notice && { ...notice, commands: NO_BYTES };
 }

@@ -155,7 +155,7 @@ export class EarlierScopes {
       this.recoveries--;
       if (position === null) return;
       this.keep(key, position);
-      this.replaced(key, () => {});
+      this.replaced(key);
     });
   }
 
@@ -165,8 +165,8 @@ export class EarlierScopes {
     return file;
   }
 
-  private replaced(key: string, saved: () => void): void {
-    this.copyFileOf(key).release(this.host.snapshots.outdated(saved));
+  private replaced(key: string): void {
+    this.copyFileOf(key).release(this.host.snapshots.outdated(() => {}));
   }
 
   /**
@@ -215,7 +215,7 @@ export class EarlierScopes {
       beforeDrop: (goOn) =>
         isContained ? goOn() : setKeysAside(files, prefix, choiceOf(filter), goOn),
       advanced: () => this.keep(key, replica.position === null ? null : position),
-      replaced: (saved) => this.replaced(key, saved),
+      copied: () => this.replaced(key),
     });
     this.running = { order, replica };
     replica.whenAt(0, () => this.endFetch(() => {}));
@@ -238,7 +238,7 @@ export class EarlierScopes {
       return;
     }
     this.endFetch(() => {
-      for (const feed of this.host.copies.feeds) if (feed.name.startsWith(FETCHER)) feed.close();
+      for (const one of this.host.copies.followers) if (one.name.startsWith(FETCHER)) one.close();
       for (const [key, position] of [...this.earlier]) {
         if (isRetired(key)) continue;
         this.keep(RETIRED + key, position);

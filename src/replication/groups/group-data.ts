@@ -88,6 +88,9 @@ export const GROUP_DATA: Topic<{ readonly group: number; readonly order: DataOrd
   name: "group-data",
 };
 
+/** The order "look" for several groups. */
+export const GROUP_LOOKS: Topic<readonly number[], Report[]> = { name: "group-looks" };
+
 /** The replicated history of one group's keys. */
 export type GroupStream = {
   /** The key of the group's note in the files. */
@@ -160,27 +163,35 @@ export function serveGroups(
   durability: Durability,
   earlier: EarlierScopes,
 ): void {
+  const { context } = parts;
   const queues = streams.map((): Task[] => []);
+  const ofMember = (): Pick<Report, "filing" | "hasKeys" | "owners"> => ({
+    filing: filingOf(parts),
+    hasKeys: hasKeys(parts),
+    owners: context.topology?.announcement,
+  });
+  const reportOf = (stream: GroupStream, holding: Holding, member = ofMember()): Report => {
+    // Report "loading" rather than a low rank only if the rest of the copy has arrived. Once
+    // applied, this copy may be the best one.
+    const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
+    const isLoading = (context.gate.isLoading && !stream.isLoadingFromSocket) || isFinishing;
+    const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";
+    const origin = holding.origin && { ...holding.origin, id: context.replication.id };
+    return { ...holding, ...member, origin, state, earlier: earlier.partsFor(stream.key) };
+  };
+  rpcServer.on(GROUP_LOOKS, (groups, answer) => {
+    const chosen = groups.map((group) => streams[group]!);
+    let unread = chosen.length;
+    const read = (): void => {
+      if (--unread > 0) return;
+      const member = ofMember();
+      answer(chosen.map((stream) => reportOf(stream, stream.holding(), member)));
+    };
+    for (const stream of chosen) stream.whenRead(read);
+  });
   rpcServer.on(GROUP_DATA, ({ group, order }, answer) => {
     const stream = streams[group]!;
-    const done = (holding: Holding): void => {
-      // Report "loading" rather than a low rank only if the rest of the copy has arrived. Once
-      // applied, this copy may be the best one.
-      const isFinishing = earlier.isRecovering || (holding.isTorn && stream.isHeldUp);
-      const isLoading =
-        (parts.context.gate.isLoading && !stream.isLoadingFromSocket) || isFinishing;
-      const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";
-      const origin = holding.origin && { ...holding.origin, id: parts.context.replication.id };
-      answer({
-        ...holding,
-        origin,
-        state,
-        filing: filingOf(parts),
-        hasKeys: hasKeys(parts),
-        earlier: earlier.partsFor(stream.key),
-        owners: parts.context.topology?.announcement,
-      });
-    };
+    const done = (holding: Holding): void => answer(reportOf(stream, holding));
     if (order.kind === "fetch") earlier.fetch(order);
     if (order.kind === "look" || order.kind === "fetch")
       stream.whenRead(() => done(stream.holding()));

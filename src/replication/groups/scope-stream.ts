@@ -1,7 +1,7 @@
 /**
- * The keys of one group on a member with scopes: written here, or followed by a filtered replica.
+ * The keys of one group on a member with scopes: written here, or followed from their owner.
  * Offsets are those of the owner's log. An owner serves only followers that name its generation,
- * and closes their links before it follows another member, so it never forwards changes that it
+ * and takes the group out of their streams before it follows another member, so it never forwards changes that it
  * received as a follower.
  */
 
@@ -13,10 +13,9 @@ import type { Journal } from "../../journal/log/journal.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import type { GroupNote } from "../../journal/position-notes.ts";
 import { hasKeys, setKeysAside } from "../../journal/set-aside.ts";
-import type { Copies } from "../filtered/copies.ts";
-import type { Feed } from "../filtered/feed.ts";
+import type { Copies, Follower } from "../filtered/copies.ts";
 import { choiceOf, type Position as LogPosition, type PrefixFilter } from "../filtered/filter.ts";
-import type { FilteredReplica } from "../filtered/filtered-replica.ts";
+import type { FollowedScope } from "../filtered/followed-scope.ts";
 import { changedEndOf } from "../last-write.ts";
 import type { PrimaryEndpoint } from "../primary-endpoint.ts";
 import type { Progress } from "../progress.ts";
@@ -57,7 +56,7 @@ type Kept = { readonly generation: number; readonly at: LogPosition | null };
 type Role =
   | { readonly kind: "idle" }
   | { readonly kind: "leading"; readonly origin: Origin }
-  | { readonly kind: "following"; readonly origin: Origin; readonly replica: FilteredReplica };
+  | { readonly kind: "following"; readonly origin: Origin; readonly replica: FollowedScope };
 
 export class ScopeStream implements GroupStream {
   readonly key: string;
@@ -170,23 +169,22 @@ export class ScopeStream implements GroupStream {
     return this.serves(name) && (isCurrent || !syncGuard.hasScopes);
   }
 
-  private get feeds(): Feed[] {
-    return this.parts.copies.feeds.filter(({ name }) => this.serves(name));
+  private get followers(): Follower[] {
+    return this.parts.copies.followers.filter(({ name }) => this.serves(name));
   }
 
   get isFollowed(): boolean {
-    return this.feeds.some(({ isStreaming }) => isStreaming);
+    const { copies, group } = this.parts;
+    return copies.scopeFeeds.values().some(({ joined }) => joined.has(group));
   }
 
-  /** The newest link of a member. */
-  feedOf(id: string): Feed | undefined {
-    return this.feeds.findLast(({ name }) => name.startsWith(`${id}/`));
-  }
+  readonly followerOf = (id: string): Follower | undefined =>
+    this.parts.copies.scopeFeeds.get(id)?.joined.get(this.parts.group);
 
   countFollowers(): void {
     const { term } = this;
     if (term === null || this.syncState === "idle") return;
-    term.count((id) => this.feedOf(id));
+    term.count(this.followerOf);
     if (term.isServing) this.syncState = "serving";
   }
 
@@ -207,7 +205,7 @@ export class ScopeStream implements GroupStream {
 
   holding(): Holding {
     const { role } = this;
-    const { keys, bytes } = role.kind === "following" ? role.replica : { keys: 0, bytes: 0 };
+    const { keys, bytes } = role.kind === "following" ? role.replica.copied : { keys: 0, bytes: 0 };
     const origin = role.kind === "leading" ? role.origin : null;
     const { isIntact, isTorn, term, unranked } = this;
     const sync = { isIntact, ...(term?.isServing && { confirmed: term.confirmed }) };
@@ -316,7 +314,7 @@ export class ScopeStream implements GroupStream {
     const { files, progress } = this.parts;
     const isLevel = (): boolean => {
       const { generation, offset } = this.position;
-      const offsets = [offset, ...this.feeds.map((feed) => progress.offsetOf(feed))];
+      const offsets = [offset, ...this.followers.map((one) => progress.offsetOf(one))];
       return (
         generation !== base.generation || offsets.every((one) => one < 0 || one >= base.offset)
       );
@@ -336,7 +334,7 @@ export class ScopeStream implements GroupStream {
       if (wasLeading) this.note();
       done();
     };
-    for (const feed of this.feeds) feed.close();
+    for (const one of this.followers) one.close();
     if (this.role.kind === "following") this.role.replica.stop(rested);
     else rested();
   }
@@ -364,29 +362,26 @@ export class ScopeStream implements GroupStream {
   }
 
   private follow(endpoint: PrimaryEndpoint, origin: Origin, done: () => void): void {
-    const { changed, copies, files, filter, self } = this.parts;
+    const { changed, copies, filter, group, self } = this.parts;
     verify(
       () => origin.base.generation <= origin.start.generation,
       "a history begins before its base",
     );
     const name = this.nameOf(self, origin);
     const from = this.resumption(origin);
-    const isSync = files.context.syncGuard.hasScopes;
-    const replica = copies.follow({
-      ...{ endpoint, filter, name, from, changed },
-      messages: copies.messagesOf(endpoint.member!),
+    const replica = copies.followScope({
+      ...{ endpoint, filter, group, name, from, changed },
+      start: origin.start.offset,
       hasOldCopy: () => this.position.generation > 0 || this.unranked !== "none",
       keepCopy: ({ pieces, position }, kept) =>
         this.copyFile.write({ ...origin.start, offset: position.offset, filter }, pieces, kept),
       beforeDrop: (goOn) => this.setAside(origin, goOn),
-      advanced: (hasChanged) => {
-        if (hasChanged || this.position.generation !== this.noted.generation) this.note();
+      advanced: () => {
+        this.note();
         if (this.isTorn) this.isIntact = false;
-        this.parts.progress.pollSoon();
       },
       replaced: (saved) => this.replaced(saved),
-      whenKept: (kept) => (isSync ? this.whenKept(kept) : kept(null)),
-      ...(isSync && { caughtUp: () => this.caughtUp() }),
+      caughtUp: () => this.caughtUp(),
     });
     this.rankWatch.allowFall("history changed");
     this.role = { kind: "following", origin, replica };
@@ -397,15 +392,6 @@ export class ScopeStream implements GroupStream {
     this.isIntact = true;
     this.syncState = "following";
     this.parts.changed();
-  }
-
-  /**
-   * Writes the changes to the file before this member acknowledges them, with a position that
-   * elections can rank.
-   */
-  private whenKept(done: Done): void {
-    if (this.position.generation !== this.noted.generation) this.note();
-    this.parts.journal().whenWritten(done);
   }
 
   /** Sets the old copy aside, unless the owner is known to have all of its data. */

@@ -36,7 +36,7 @@ export function openScopeStreams(
   const { progress } = host.primary;
   const { roster } = groups;
   const heard = (): void => {
-    showAcknowledged(files, groups, streams, progress);
+    showAcknowledged(files, groups, streams, host);
     host.primary.scopeSync?.update();
     host.heard();
   };
@@ -70,10 +70,7 @@ export function openScopeStreams(
   if (context.config.number("min-sync-replicas") > 0)
     host.primary.scopeSync = new ScopeSync(files, streams, () => host.journal);
   copies.heard = heard;
-  copies.refusal = (_filter, name) =>
-    [host.earlier, ...streams].some((one) => one.admits(name))
-      ? null
-      : "ERR This member does not own the scope";
+  copies.admits = (name) => [host.earlier, ...streams].some((one) => one.admits(name));
   return streams;
 }
 
@@ -86,19 +83,17 @@ function showAcknowledged(
   { context }: JournalDeps,
   groups: GroupMap,
   streams: readonly ScopeStream[],
-  progress: Progress,
+  { copies, primary }: ScopesHost,
 ): void {
   const { clock } = context.store;
   const nowMs = clock.monotonicMs();
+  const led = streams.filter(({ isLeading }) => isLeading);
+  const hasLeases = streams.every((one, group) => !one.isLeading || groups.leaseLeftMs(group) > 0);
   for (const [index, { id }] of groups.roster.members.entries()) {
-    let heardMs = nowMs;
-    let offset = Number.POSITIVE_INFINITY;
-    for (const [group, stream] of streams.entries()) {
-      if (!stream.isLeading) continue;
-      const feed = stream.feedOf(id);
-      heardMs = Math.min(heardMs, feed?.heardMs ?? nowMs);
-      offset = Math.min(offset, groups.leaseLeftMs(group) === 0 ? -1 : progress.offsetOf(feed));
-    }
+    const heardMs = (led.length > 0 ? copies.scopeFeeds.get(id)?.heardMs : undefined) ?? nowMs;
+    let offset = hasLeases ? Number.POSITIVE_INFINITY : -1;
+    for (let i = 0; i < led.length && offset >= 0; i++)
+      offset = Math.min(offset, primary.progress.offsetOf(led[i]!.followerOf(id)));
     context.replicationStatus.heard(
       REPLICAS_MAX + index,
       offset,

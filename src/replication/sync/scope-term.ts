@@ -9,16 +9,13 @@
 
 import type { Journal } from "../../journal/log/journal.ts";
 import type { JournalDeps } from "../../journal/log/journal-deps.ts";
-import type { Feed } from "../filtered/feed.ts";
-import type { Filter } from "../filtered/filter.ts";
-import { Sieve } from "../filtered/sieve.ts";
-import type { Progress } from "../progress.ts";
+import { type Changes, groupSelection, Sieve } from "../filtered/sieve.ts";
+import type { Downstream, Progress } from "../progress.ts";
 
 export type ScopeTermParts = {
   readonly files: JournalDeps;
   readonly progress: Progress;
   readonly group: number;
-  readonly filter: Filter;
   journal(): Journal;
 };
 
@@ -39,8 +36,8 @@ export class ScopeTerm {
     return this.confirmed >= this.start;
   }
 
-  /** Updates `good` and `confirmed`. `feedOf` finds the link of a member that follows this term. */
-  count(feedOf: (id: string) => Feed | undefined): void {
+  /** Updates `good` and `confirmed`. `followerOf` finds a member that follows this term. */
+  count(followerOf: (id: string) => Downstream | undefined): void {
     const { files, group, progress } = this.parts;
     const { syncGuard } = files.context;
     const groups = files.context.groups!;
@@ -51,8 +48,11 @@ export class ScopeTerm {
       // Count only members that have promised not to vote. Any other member may have voted for a
       // candidate that lacks the write.
       .filter((id) => groups.hasPromiseOf(id, group));
-    this.good = ids.filter((id) => progress.keepsUp(feedOf(id))).length;
-    this.confirmed = Math.max(this.confirmed, progress.reachedBy(ids, syncGuard.needed, feedOf));
+    this.good = ids.filter((id) => progress.keepsUp(followerOf(id))).length;
+    this.confirmed = Math.max(
+      this.confirmed,
+      progress.reachedBy(ids, syncGuard.needed, followerOf),
+    );
   }
 
   /**
@@ -64,15 +64,20 @@ export class ScopeTerm {
   }
 
   private hasUnconfirmed(): boolean {
-    const { files, filter, journal } = this.parts;
+    const { files, group, journal } = this.parts;
+    const { commands, groups } = files.context;
     const { log } = journal();
     if (this.confirmed < log.start) return true;
-    // Messages are set apart, since they are no writes.
-    const sieve = new Sieve(files.context.commands, filter, this.confirmed, 0, true);
+    let hasChanges = false;
+    const sifted = (_: Uint8Array, changes: Changes): void => {
+      hasChanges = changes.groups.length > 0;
+    };
+    const selection = groupSelection(groups!, [group], Number.POSITIVE_INFINITY);
+    const from = { offset: this.confirmed, database: 0 };
+    const sieve = new Sieve(commands, selection, from, { sifted });
     for (let offset = this.confirmed; offset < log.end;) {
-      const bytes = log.slice(offset, log.end);
-      if (sieve.sift(bytes).length > 0 || sieve.obstacle !== "") return true;
-      offset += bytes.length;
+      offset += sieve.sift(log.slice(offset, log.end));
+      if (hasChanges || sieve.obstacle !== "") return true;
     }
     return false;
   }

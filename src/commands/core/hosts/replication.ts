@@ -182,6 +182,8 @@ export type ReplicationHost = {
   attach(client: number, wanted: WantedPart | null, options: ReplicaOptions): string | null;
   /** A replica has applied so much, and has so much on its disk. */
   acknowledged(client: number, offset: number, synced: number): void;
+  /** A member joins, leaves or acknowledges groups in its stream from this one. */
+  requestScopes(client: number, text: string): void;
   /** Our own primary wants to know how far this server is. */
   acknowledge(): void;
   /** Follows another server from now on, or goes on following it. */

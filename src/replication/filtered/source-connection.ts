@@ -1,0 +1,141 @@
+/** A follower's connection to its source: dials, notices silence, and dials again after a pause. */
+
+import type { JournalDeps } from "../../journal/log/journal-deps.ts";
+import { LOADING } from "../../server/dispatch/gate.ts";
+import { PeerDialer } from "../../topology/peer-dialer.ts";
+import { Backoff } from "../backoff.ts";
+import { loginWords } from "../handshake.ts";
+import { isOtherHistory, NOT_ELECTED, type PrimaryEndpoint } from "../primary-endpoint.ts";
+import { SocketDrain } from "../socket-drain.ts";
+import { type Frame, SourceLink } from "./source-link.ts";
+
+export type ConnectionHost = {
+  readonly name: string;
+  readonly endpoint: PrimaryEndpoint;
+  /** Called for each attempt to connect. Returns what to ask for. */
+  subscribe(): object;
+  frame(frame: Frame): void;
+  /** Follows the last frame of each read. */
+  read(): void;
+  lost(): void;
+};
+
+export class SourceConnection {
+  link: SourceLink | null = null;
+  /** Why the last connection ended; "" after `worked`. */
+  problem = "";
+  readonly backoff: Backoff;
+  readonly socketDrain: SocketDrain;
+  private readonly parts: JournalDeps;
+  private readonly host: ConnectionHost;
+  private readonly dialer: PeerDialer;
+  private stopConnecting: (() => void) | null = null;
+  private heardMs: number = Number.NEGATIVE_INFINITY;
+
+  constructor(parts: JournalDeps, host: ConnectionHost) {
+    this.parts = parts;
+    this.host = host;
+    this.backoff = new Backoff(parts.context.config);
+    this.socketDrain = new SocketDrain(parts);
+    this.dialer = new PeerDialer(parts);
+  }
+
+  private get nowMs(): number {
+    return this.parts.context.store.clock.monotonicMs();
+  }
+
+  /** The time since the source was last heard, dialled or lost. */
+  get silenceMs(): number {
+    return this.nowMs - this.heardMs;
+  }
+
+  private get isSilent(): boolean {
+    return this.silenceMs > this.parts.context.config.number("repl-timeout") * 1000;
+  }
+
+  /** With `isBusy`, frames are still waiting to be applied, so a new link must wait too. */
+  tick(isBusy: boolean): void {
+    const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
+    if (isBusy) this.heardMs = this.nowMs;
+    else if (this.link === null && this.stopConnecting === null) {
+      if (this.silenceMs >= this.backoff.waitMs && !isLoading) this.connect();
+    } else if (this.isSilent) {
+      this.whenRead(() => this.isSilent && this.lost("the source is silent"));
+    }
+  }
+
+  /** Calls back once the socket has been read; at once if there is none. */
+  whenRead(done: () => void): void {
+    if (this.link === null) done();
+    else this.socketDrain.whenRead(done);
+  }
+
+  private connect(): void {
+    const { context } = this.parts;
+    const { host } = this;
+    const { endpoint } = host;
+    const login = loginWords(context.config);
+    const requests = [
+      ...(login.length === 0 ? [] : [["AUTH", ...login]]),
+      ["REPLCONF", "zerohop-filter", JSON.stringify(host.subscribe())],
+      ["PSYNC", "?", "-1"],
+    ];
+    this.heardMs = this.nowMs;
+    const lastSeen = (): string | undefined => context.groups?.lastSeenAt(endpoint.member);
+    this.stopConnecting = this.dialer.connect(endpoint, lastSeen, (link) => {
+      this.stopConnecting = null;
+      if (link === null) {
+        this.lost(`${endpoint.host}:${endpoint.port} cannot be reached`);
+        return null;
+      }
+      this.link = new SourceLink(link, requests, {
+        heard: (bytes) => {
+          this.heardMs = this.nowMs;
+          this.socketDrain.received(bytes);
+        },
+        frame: (frame) => this.received(frame),
+        read: () => host.read(),
+        lost: (reason) => this.lost(reason),
+      });
+      return this.link;
+    });
+  }
+
+  /**
+   * A copy carries its replication ID only in its last frame. Checking the ID that late is safe,
+   * since old keys are not replaced until then.
+   */
+  private received(frame: Frame): void {
+    if (frame.kind === "at") {
+      if (isOtherHistory(this.host.endpoint, frame.position.id)) {
+        this.lost(NOT_ELECTED);
+        return;
+      }
+      this.dialer.confirm();
+    }
+    this.host.frame(frame);
+  }
+
+  worked(): void {
+    this.problem = "";
+    this.backoff.reset();
+  }
+
+  disconnect(): void {
+    this.stopConnecting?.();
+    this.stopConnecting = null;
+    this.link?.close();
+    this.link = null;
+  }
+
+  lost(reason: string): void {
+    const { host, parts } = this;
+    this.disconnect();
+    if (reason !== this.problem)
+      parts.context.log("notice", `Filtered replica ${host.name}: ${reason}`);
+    this.backoff.failed();
+    this.heardMs = this.nowMs;
+    this.problem = reason;
+    host.lost();
+  }
+}
