@@ -48,7 +48,7 @@ export interface Options {
   /** A file of float32 vectors. */
   readonly embeddings: string | undefined;
   readonly commands: readonly BenchCommand[];
-  /** Names of the commands that `sweep` measures; empty is all. */
+  /** Names of the commands that `sweep` measures, or of topologies; empty is all. */
   readonly calls: readonly string[];
   readonly setups: readonly Setup[];
   readonly shapes: readonly Shape[];
@@ -196,7 +196,7 @@ const FLAGS: Readonly<Record<string, Change>> = {
 
 export const OPTION_HELP: readonly string[] = [
   "--commands get,set,incr,mset   mix is 9 GET to 1 SET, own generator only",
-  "--calls bitcount,zadd   the commands of sweep; all by default",
+  "--calls bitcount,zadd   the commands of sweep, or the topologies; all by default",
   "--pipelines 1,16,64  --values 3  --keys 100k  --threads 1  --connections 50",
   "--pairs 5  --seconds 2  --pin | --no-pin  --generator redis-benchmark | own",
   "--peers redis-server,valkey-server   for commands, scripts, sessions, bullmq and bulk",

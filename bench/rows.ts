@@ -27,6 +27,7 @@ import { spanning } from "./rows/spanning.ts";
 import { start } from "./rows/start.ts";
 import { sweep } from "./rows/sweep.ts";
 import { timeSeries } from "./rows/time-series.ts";
+import { topologies } from "./rows/topologies.ts";
 import { vectorSets } from "./rows/vector-sets.ts";
 import { vectors } from "./rows/vectors.ts";
 import { width } from "./rows/width.ts";
@@ -57,6 +58,7 @@ export const ROWS: readonly Row[] = [
   eviction,
   embedded,
   commit,
+  topologies,
   replay,
   journal,
   bulk,

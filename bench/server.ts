@@ -33,6 +33,8 @@ export interface ServerPlan {
   readonly cores: string | undefined;
   readonly node: string;
   readonly entry: string;
+  /** A program that runs in the place of `entry`, and gets it as its first argument. */
+  readonly host?: string;
   readonly env?: NodeJS.ProcessEnv;
   /** More redis.conf options, as on the command line. */
   extra(port: number): readonly string[];
@@ -90,6 +92,7 @@ function serverCommand(plan: ServerPlan, port: number, folder: string): string[]
       ? [plan.kind, ...common]
       : [
           plan.node,
+          ...(plan.host === undefined ? [] : [plan.host]),
           plan.entry,
           ...common,
           "--threads",

@@ -44,8 +44,8 @@ async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
 }
 
 /** The writer goes first and hands nothing over, so that old and new members must elect. */
-async function upgradeQuorum(t: TestContext, entry: string, scopes: string): Promise<void> {
-  const members = await planTrio(t, { appendonly: "yes", scopes });
+async function upgradeQuorum(t: TestContext, entry: string): Promise<void> {
+  const members = await planTrio(t, { appendonly: "yes" });
   await Promise.all(members.map((member) => member.start({ entry })));
   const ledger = new Ledger(
     members.map(({ port }) => port),
@@ -71,10 +71,31 @@ async function upgradeQuorum(t: TestContext, entry: string, scopes: string): Pro
   await ledger.check(members[0].server);
 }
 
+/** Members with scopes refuse the last release, so all of them stop first. */
+async function upgradeScopes(t: TestContext, entry: string): Promise<void> {
+  const members = await planTrio(t, { appendonly: "yes", scopes: "x:=a|b" });
+  const [a, b, c] = members;
+  await Promise.all(members.map((member) => member.start({ entry })));
+  const ledger = new Ledger([a.port, b.port, c.port], "x:ledger", 1);
+  t.after(() => ledger.stop());
+  await ledger.more();
+  await c.server.end("SIGTERM");
+  await c.start();
+  await c.untilSays("QUORUM INFO", /left out: .* Stop all members, then upgrade them/);
+  await a.untilSays("QUORUM INFO", /member c is left out: .*scopes as in 0\.13\.0/);
+  await ledger.more();
+  for (const member of [c, b, a]) await member.server.end("SIGTERM");
+  await Promise.all(members.map((member) => member.start()));
+  await ledger.more();
+  await ledger.stop();
+  await untilEqual(members);
+  await ledger.check(a.server);
+}
+
 test(`a rolling upgrade from ${LAST_RELEASE} loses no write`, needsHistory(), (t) =>
   withLastRelease(async (entry) => {
     await t.test("of a cluster", (t) => upgradeCluster(t, entry));
-    await t.test("of a quorum", (t) => upgradeQuorum(t, entry, ""));
-    await t.test("of scopes", (t) => upgradeQuorum(t, entry, "x:=a|b"));
+    await t.test("of a quorum", (t) => upgradeQuorum(t, entry));
+    await t.test("of scopes", (t) => upgradeScopes(t, entry));
   }),
 );
