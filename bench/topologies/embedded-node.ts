@@ -26,7 +26,7 @@ const store =
     ? open({ ...options, listen })
     : await openReplica(primary, { ...options, listen });
 
-/** In one turn of its event loop, it makes as many calls as the clients of a server send at once. */
+/** Each turn of the event loop makes as many calls as a server's clients send at once. */
 async function run({ clients, command, pipeline }: Load, key: string, ms: number): Promise<void> {
   let count = 0;
   for (const endMs = performance.now() + ms; performance.now() < endMs; await nextTurn()) {

@@ -3,6 +3,7 @@
 import { collectGarbage } from "../../src/env/system.ts";
 import { Stage } from "../nodes/stage.ts";
 import { clusterWorld } from "./cluster.ts";
+import { crashesWorld } from "./crashes.ts";
 import { failoversWorld } from "./failovers.ts";
 import { journalWorld } from "./journal.ts";
 import { lostMemberWorld } from "./lost-member.ts";
@@ -35,6 +36,7 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<vo
   "quorum-storm": quorumStormWorld,
   "cluster-restarts": (stage) => clusterStormWorld(stage, OF_RESTARTS),
   "quorum-restarts": (stage) => quorumStormWorld(stage, OF_RESTARTS),
+  "quorum-crashes": crashesWorld,
   "cluster-pods": clusterPodsWorld,
   "quorum-pods": quorumPodsWorld,
   "cluster-stops": clusterStopsWorld,

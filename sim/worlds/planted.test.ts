@@ -21,6 +21,7 @@ import { KeptValues, SNAPSHOT_NO_MEMORY } from "../../src/keyspace/snapshot/kept
 import { ReplicationStatus } from "../../src/observe/replication-status.ts";
 import { Departure } from "../../src/quorum/departure.ts";
 import { ElectionGroup } from "../../src/quorum/election-group.ts";
+import { Lease } from "../../src/quorum/lease.ts";
 import { PersistentMembers } from "../../src/quorum/persistent-members.ts";
 import { PrimaryTrail } from "../../src/quorum/primary-trail.ts";
 import { WriteFence } from "../../src/quorum/write-fence.ts";
@@ -85,6 +86,15 @@ test("planted: a failed sync that is tried again", async (t) => {
 test("planted: a primary that keeps its role with a hung disk", async (t) => {
   plant(t, DiskWatch.prototype, "tick", () => {});
   await assertFound(t, "outages", 16, /no write while/);
+});
+
+test("planted: a short lease that outlasts its promise", async (t) => {
+  const { beat } = Lease.prototype;
+  plant(t, Lease.prototype, "beat", function (this: Lease, sentMs: number, mayBeShort: boolean) {
+    Reflect.set(this, "shortLengthMs", 2000);
+    return beat.call(this, sentMs, mayBeShort);
+  });
+  await assertFound(t, "quorum-crashes", 1, /two writers/);
 });
 
 test("planted: an election that gives up any amount", async (t) => {

@@ -53,6 +53,16 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     fresh: 10,
     least: { writes: 80, [JUDGED_WITH_AOF]: 60, "new writers": 0.2, "slow reads": 1 },
   },
+  "quorum-crashes": {
+    fixed: 20,
+    fresh: 20,
+    least: {
+      writes: 100,
+      "early elections": 0.3,
+      "calm runs": 0.1,
+      "resets of a live primary": 0.3,
+    },
+  },
   quorum: {
     fixed: 10,
     fresh: 25,

@@ -5,8 +5,7 @@
  */
 
 import { assert, verify } from "../base/assert.ts";
-import { mark } from "../base/mark.ts";
-import type { ListedGroup, Roster } from "../config/roster.ts";
+import type { ListedGroup } from "../config/roster.ts";
 import type { Clock, RandomSource, Timers } from "../env/env.ts";
 import type { Done } from "../env/files/disk.ts";
 import { OUTSIDE, type Parts } from "../replication/groups/earlier-scopes.ts";
@@ -17,43 +16,39 @@ import type { CommitLease } from "../topology/commit-lease.ts";
 import type { ElectionEvent } from "../topology/election-event.ts";
 import type { GroupRow } from "../topology/group-map.ts";
 import { type LeaseEnd, storeLease } from "../topology/lease.ts";
-import type { Service } from "../topology/service.ts";
 import type { Assignment } from "./assignment.ts";
 import { Departure } from "./departure.ts";
-import { Election, type ElectionHost, type ElectionSettings, type Vote } from "./election.ts";
+import { Election, type ElectionHost, type Vote } from "./election.ts";
+import { ElectionReport } from "./election-report.ts";
 import type { GroupFile } from "./group-file.ts";
 import { INHERITED, Lineage, type SavedLineage, SPREAD } from "./lineage.ts";
 import { LoadingMembers } from "./loading-members.ts";
 import type { Mesh } from "./mesh.ts";
 import type { GroupMessage, Position } from "./message.ts";
 import type { Landmark } from "./primary-trail.ts";
+import { type DataParts, RankedData, type SavedData } from "./ranked-data.ts";
 import { SavedFloor } from "./saved-floor.ts";
 import { formatParts, parseParts, ScopeChange } from "./scope-change.ts";
 import { type Transfer, VOIDED } from "./transfer.ts";
 import { WriteFence } from "./write-fence.ts";
 
-/** A record of `elect.meta`. The generation ranks data files that have no position notes. */
-export type SavedGroup = Vote & {
-  readonly generation: number;
-  readonly hasLed: boolean;
-  /** The group has had an owner, so there may be data even if this member has none. */
-  readonly wasOwned?: boolean;
-  /** This member's files have had position notes, so a file without them has a foreign offset. */
-  readonly hadNotes?: boolean;
-  /** `PrimaryTrail.floor`, while this member needs it: see `saved-floor.ts`. */
-  readonly floor?: Landmark | null;
-  /** Missing in the files of earlier releases. */
-  readonly lineage?: SavedLineage;
-  /** See `Lineage.staysOut`. */
-  readonly staysOut?: boolean;
-  /** The IDs in the member list when this member last knew an owner. Missing before 0.10.0. */
-  readonly members?: readonly string[];
-};
+/** A record of `elect.meta`. */
+export type SavedGroup = Vote &
+  SavedData & {
+    /** The group has had an owner, so there may be data even if this member has none. */
+    readonly wasOwned?: boolean;
+    /** `PrimaryTrail.floor`, while this member needs it: see `saved-floor.ts`. */
+    readonly floor?: Landmark | null;
+    /** Missing in the files of earlier releases. */
+    readonly lineage?: SavedLineage;
+    /** See `Lineage.staysOut`. */
+    readonly staysOut?: boolean;
+    /** The IDs in the member list when this member last knew an owner. Missing before 0.10.0. */
+    readonly members?: readonly string[];
+  };
 
-export type GroupParts = {
+export type GroupParts = DataParts & {
   readonly listed: ListedGroup;
-  readonly roster: Roster;
-  readonly settings: ElectionSettings;
   readonly assignment: Assignment;
   readonly votes: GroupFile<SavedGroup>;
   /** This group's part of `GroupsView.leases`. */
@@ -61,14 +56,15 @@ export type GroupParts = {
   /** The same array, starting at the members' promises for this group. */
   readonly promises: Float64Array;
   readonly commitLease: CommitLease;
-  readonly service: Service;
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly timers: Timers;
-  readonly links: Pick<Mesh, "isLinked" | "isMismatched">;
+  readonly links: Pick<Mesh, "isLinked" | "isMismatched" | "seemsCrashed">;
   newId(): string;
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;
+  /** See `ElectionHost`. */
+  takesShortPromises(): boolean;
   /** A restart after a shutdown finds this member's data. */
   isPersistent(): boolean;
   readonly persistentMembers: { has(id: string): boolean };
@@ -76,8 +72,6 @@ export type GroupParts = {
   primaryGeneration(): number;
   /** The members that are loading and cannot say so. */
   silentlyLoading(): string[];
-  /** How long the others should wait for a slow command on this member. */
-  delayLimitMs(): number;
   killLateReads(): void;
   send(to: string, message: GroupMessage): void;
   order(order: DataOrder, done: (report: Report) => void): void;
@@ -121,6 +115,8 @@ export class ElectionGroup implements ElectionHost {
   readonly departure: Departure = new Departure(this);
   readonly fence: WriteFence = new WriteFence(this);
   readonly floor: SavedFloor;
+  readonly data: RankedData;
+  readonly electionReport: ElectionReport = new ElectionReport(this);
   /** The last planned hand-over from this member, running or not. */
   transfer: Transfer | null = null;
   /** A shutdown has begun to give this member's groups away, so it must not get any. */
@@ -128,37 +124,20 @@ export class ElectionGroup implements ElectionHost {
   private stage: Stage = "closed";
   private promotions = 0;
   private saved: SavedGroup;
-  private known: Rank = NOTHING;
-  /** A member stands and votes only when its data is ready. */
-  private data: Report["state"] = "loading";
-  /** Time since the last report in which the data was not held up, in heartbeat steps. */
-  private delayMs = 0;
   private readonly loading: LoadingMembers;
   /** This member was elected only to hand its data over. */
   private wasElectedToStandIn = false;
   /** An operator has accepted the loss of the missing members' data. */
   acceptsLoss = false;
-  isIntact = false;
-  private isTorn = false;
-  /** Until the files are loaded, they may have keys. */
-  private contents = { hasCopy: true, hasKeys: true };
   /** Since its start, this member has led, or has had an owner's data in memory and in its files. */
-  private hasJoined = false;
+  hasJoined = false;
   /** The last owner, which may be this member, and where its history begins. */
   private leaderTerm: { readonly owner: string; readonly origin: Origin } | null = null;
   /** The generation that the data was told to follow; 0 for none, -1 if an order is still due. */
   private followed = 0;
   /** The replication ID of that generation. */
   private followedId = "";
-  /** Null unless the data is ranked by the earlier scopes. */
-  private scopeChange: ScopeChange | null = null;
-  /** The members that the election waits for, and how to end that; empty for none. */
-  waitText = "";
-  /** See `Election.laggingMembers`. */
-  lagging: readonly string[] = [];
   private readonly lag: LagWatch<Rank> = new LagWatch();
-  /** A generation from before the prefix was removed and added again; 0 for none. */
-  private outdated = 0;
   /** The last write of an owner that resigned in favour of this member. */
   private final: Position | null = null;
   /** A member that has owned the group keeps following it. */
@@ -171,13 +150,14 @@ export class ElectionGroup implements ElectionHost {
     this.parts = parts;
     this.clock = parts.clock;
     this.random = parts.random;
+    this.data = new RankedData(parts);
     const saved = parts.votes.get(parts.listed.prefix) ?? NEW_GROUP;
     const { lineage = { id: saved.generation > 0 ? INHERITED : "", spread: SPREAD.some } } = saved;
     this.saved = { ...saved, lineage };
     this.lineage = new Lineage(
       {
         others: parts.settings.others,
-        role: () => ({ ...this.contents, leads: this.stage !== "closed" }),
+        role: () => ({ ...this.data.contents, leads: this.stage !== "closed" }),
         newId: parts.newId,
         isLinked: (id) => parts.links.isLinked(id),
         send: (to, claim, staysOut) => {
@@ -198,7 +178,7 @@ export class ElectionGroup implements ElectionHost {
         downAfterMs: parts.settings.downAfterMs,
         trail: this.election.trail,
         persistentMembers: parts.persistentMembers,
-        rank: () => this.known,
+        rank: () => this.data.rank,
         write: (floor, done) => this.keep({ floor }, done),
       },
       saved.floor ?? null,
@@ -268,7 +248,7 @@ export class ElectionGroup implements ElectionHost {
   }
 
   /** The running members whose data has another lineage. */
-  private get unrelatedIds(): string[] {
+  get unrelatedIds(): string[] {
     const { links, settings } = this.parts;
     return settings.others.filter((id) => links.isLinked(id) && this.lineage.isUnrelated(id));
   }
@@ -292,16 +272,15 @@ export class ElectionGroup implements ElectionHost {
     this.lineage.update();
     this.spreadMove();
     if (this.isRanked || this.election.phase !== "follower") this.election.tick();
-    else if (this.isWorthAwaiting) this.broadcast(this.loading.heartbeat(this.election.epoch));
+    else if (this.data.isWorthAwaiting) this.broadcast(this.loading.heartbeat(this.election.epoch));
     // The election is waiting for the data, which may be waiting for a script.
     if (!this.isRanked && !this.election.hasPrimary) this.parts.killLateReads();
-    this.delayMs += this.parts.settings.heartbeatMs;
+    this.data.tick();
     this.spreadOrigin();
-    const scopeChange = this.election.hasPrimary ? null : this.scopeChange;
+    const scopeChange = this.election.hasPrimary ? null : this.data.scopeChange;
     if (scopeChange !== null)
       this.broadcast({ verb: "EARLIER", parts: formatParts(scopeChange.own), asks: true });
-    this.logWait();
-    this.logLag();
+    this.electionReport.update();
     if (this.isRanked) this.floor.tick();
     this.advanceDepartures();
     this.fence.announce();
@@ -313,20 +292,12 @@ export class ElectionGroup implements ElectionHost {
     });
   }
 
-  /**
-   * False if more may have arrived than `rank` says, for example while the first thread is busy.
-   */
   private get isRanked(): boolean {
-    const hasCopy = this.known.generation > 0 || this.followed > 0;
-    const isCurrent = this.delayMs < this.parts.settings.downAfterMs / 2;
-    return this.data === "ready" && (isCurrent || !hasCopy);
+    return this.data.isRanked(this.followed > 0);
   }
 
-  /** For a member whose data is not ranked: it can be expected to be soon. */
-  private get isWorthAwaiting(): boolean {
-    const { delayLimitMs, service } = this.parts;
-    if (this.delayMs >= delayLimitMs()) mark("a busy member stops holding up the election");
-    return this.data === "loading" || (this.delayMs < delayLimitMs() && !service.isHung);
+  get isIntact(): boolean {
+    return this.data.isIntact;
   }
 
   /** Gives up an election that this member has won, if its threads hang before the group opens. */
@@ -339,59 +310,11 @@ export class ElectionGroup implements ElectionHost {
   }
 
   get isGathering(): boolean {
-    return this.scopeChange?.isComplete === false;
+    return this.data.scopeChange?.isComplete === false;
   }
 
   get loadingIds(): string[] {
     return [...new Set([...this.loading.awaited, ...this.parts.silentlyLoading()])];
-  }
-
-  private describeWait(): string {
-    const { election } = this;
-    const unrelated = this.unrelatedIds.join(", ");
-    if (unrelated && this.data !== "loading")
-      return (
-        `this member and ${unrelated} have unrelated data, because empty members founded the quorum anew. ` +
-        "To keep this member's data, stop all members that lack it, empty their folders, and start them. " +
-        "To give it up, do that with this member and any that share its data"
-      );
-    if (election.hasPrimary) return "";
-    const { links, settings } = this.parts;
-    const mismatched = settings.others.filter((id) => links.isMismatched(id)).join(", ");
-    if (mismatched)
-      return `waiting for members that run with another secret, other settings or too old a release, and may still take writes: ${mismatched}. Give all members the same`;
-    const { host, port } = this.parts.roster.self;
-    const remedy = `Start them, or give up their data with: FAILOVER TO ${host} ${port} FORCE TIMEOUT 1000`;
-    const unheard = this.scopeChange?.missing.join(", ");
-    if (unheard)
-      return `the prefixes have changed; waiting to hear what ${unheard} had before. ${remedy}`;
-    if (this.data !== "ready") return "";
-    if (election.awaited()?.reason === "loading")
-      return `waiting for ${this.loadingIds.join(", ")} to finish loading or a slow command`;
-    const needed = election.neededMembers.join(", ");
-    return (
-      needed && `${this.waitCause}waiting for members that may have more data: ${needed}. ${remedy}`
-    );
-  }
-
-  private get waitCause(): string {
-    const { hasShorterList, trail } = this.election;
-    if (hasShorterList) return "the member list has become shorter; ";
-    if (this.hasJoined || !trail.isBelowFloor(this.known)) return "";
-    return "this member has started from a snapshot or AOF that is too old; ";
-  }
-
-  private logWait(): void {
-    const text = this.describeWait();
-    if (text !== "" && text !== this.waitText) this.parts.log(text);
-    this.waitText = text;
-  }
-
-  private logLag(): void {
-    const ids = this.election.laggingMembers.filter((id) => !this.lagging.includes(id));
-    if (ids.length > 0 && this.election.hasPrimary)
-      this.parts.log(`${ids.join(", ")} cannot keep up with the owner: check the replication link`);
-    this.lagging = this.election.laggingMembers;
   }
 
   private broadcast(message: GroupMessage): void {
@@ -464,17 +387,17 @@ export class ElectionGroup implements ElectionHost {
   private watchLag(primary: Rank): void {
     const times = { nowMs: this.clock.monotonicMs(), timeoutMs: this.parts.settings.downAfterMs };
     if (this.needsNoCopy) this.lag.reset();
-    else this.lag.heard({ own: this.known, primary }, compareRanks, times);
+    else this.lag.heard({ own: this.data.rank, primary }, compareRanks, times);
   }
 
   private heardParts(from: string, parts: Parts, asks: boolean): void {
-    this.scopeChange?.hear(from, parts);
-    if (!asks || this.scopeChange !== null || this.data !== "ready") return;
+    this.data.scopeChange?.hear(from, parts);
+    if (!asks || this.data.scopeChange !== null || this.data.state !== "ready") return;
     this.send(from, { verb: "EARLIER", parts: "", asks: false });
     // The prefix was removed and has come back, and this member's files have missed both.
     const own = this.parts.primaryGeneration();
     const isBehind = own > 0 && own < (parts[OUTSIDE]?.generation ?? 0);
-    if (isBehind && !this.isPrimaryGroup) this.outdated ||= this.known.generation;
+    if (isBehind && !this.isPrimaryGroup) this.data.outdated ||= this.data.rank.generation;
   }
 
   /** A vote must account for every write that this member has acknowledged. */
@@ -484,7 +407,7 @@ export class ElectionGroup implements ElectionHost {
     this.order({ kind: "look" }, () => {
       // The primary stops counting this member two heartbeats before it may vote.
       const isOld = Boolean(syncReplicas) && this.clock.monotonicMs() - askedMs > heartbeatMs;
-      if (this.data === "ready" && !isOld) vote();
+      if (this.data.state === "ready" && !isOld) vote();
     });
   }
 
@@ -493,12 +416,8 @@ export class ElectionGroup implements ElectionHost {
     this.parts.order(order, (holding) => {
       const { generation, hasOldFiles, isTorn } = holding;
       const isGone = isTorn || order.kind === "drop";
-      this.isTorn = isTorn;
-      this.isIntact = holding.isIntact === true;
-      this.data = holding.state;
-      if (holding.state !== "held up") this.delayMs = 0;
       this.noteEarlier(holding);
-      this.known = this.rankOf(holding);
+      this.data.take(holding, this.saved);
       this.floor.noteFiles(holding.filing);
       const isNew =
         generation !== this.saved.generation || (generation > 0 && !this.saved.hadNotes);
@@ -511,9 +430,8 @@ export class ElectionGroup implements ElectionHost {
     });
   }
 
-  private noteCopy({ generation, hasKeys, hasOldFiles, origin, state }: Report): void {
+  private noteCopy({ generation, hasOldFiles, origin }: Report): void {
     const { leaderTerm } = this;
-    if (state !== "loading") this.contents = { hasCopy: this.known.generation > 0, hasKeys };
     if (leaderTerm === null) return;
     const isCurrent = generation === leaderTerm.origin.start.generation;
     this.hasJoined =
@@ -525,30 +443,15 @@ export class ElectionGroup implements ElectionHost {
 
   private noteEarlier({ earlier }: Report): void {
     if (earlier === undefined) {
-      this.scopeChange = null;
+      this.data.scopeChange = null;
       return;
     }
     // A member that does not follow this group may still have some of its keys.
-    if (this.scopeChange === null && this.followed === 0) this.followed = -1;
-    this.scopeChange ??= new ScopeChange(this.parts.roster, this, (id) =>
+    if (this.data.scopeChange === null && this.followed === 0) this.followed = -1;
+    this.data.scopeChange ??= new ScopeChange(this.parts.roster, this, (id) =>
       this.election.isAlive(id),
     );
-    this.scopeChange.own = earlier;
-  }
-
-  private rankOf({ generation, offset, unranked }: Holding): Rank {
-    if (generation > 0) return generation === this.outdated ? NOTHING : { generation, offset };
-    if (this.scopeChange !== null) return this.scopeChange.rank(this.isPrimaryGroup);
-    if (unranked === "none") return NOTHING;
-    const { roster } = this.parts;
-    const { saved } = this;
-    // A server that brings its files into a new quorum outranks the empty members.
-    if (unranked === "foreign" || saved.generation === 0)
-      return { generation: 0, offset: "foreign" };
-    // Files of an earlier release record their offset only at shutdown, and never for scopes.
-    const isKnown = roster.groups.length === 1 && offset > 0 && !saved.hadNotes;
-    const unknown = saved.hasLed ? "unknown-owner" : "unknown-follower";
-    return { generation: saved.generation, offset: isKnown ? offset : unknown };
+    this.data.scopeChange.own = earlier;
   }
 
   send(to: string, message: GroupMessage): void {
@@ -568,7 +471,7 @@ export class ElectionGroup implements ElectionHost {
   }
 
   rank(): Rank {
-    return this.known;
+    return this.data.rank;
   }
 
   get wasOwned(): boolean {
@@ -579,11 +482,11 @@ export class ElectionGroup implements ElectionHost {
   acceptLoss(): boolean {
     const isSync = Boolean(this.parts.settings.syncReplicas);
     const mayLackData =
-      (this.wasOwned && this.known.generation === 0) ||
+      (this.wasOwned && this.data.rank.generation === 0) ||
       this.loadingIds.length > 0 ||
       this.election.lacksWitness ||
       this.election.hasShorterList ||
-      this.election.trail.isBelowFloor(this.known);
+      this.election.trail.isBelowFloor(this.data.rank);
     const isWaiting = (mayLackData && !this.acceptsLoss) || isSync || this.isGathering;
     if (!isWaiting || this.election.hasPrimary) return false;
     if (isSync) this.parts.log(VOIDED);
@@ -593,7 +496,15 @@ export class ElectionGroup implements ElectionHost {
   }
 
   mayStandIn(): boolean {
-    return !this.isTorn && !this.parts.service.isHung;
+    return !this.data.isTorn && !this.parts.service.isHung;
+  }
+
+  get takesShortPromises(): boolean {
+    return this.parts.takesShortPromises();
+  }
+
+  seemsCrashed(id: string): boolean {
+    return this.parts.links.seemsCrashed(id);
   }
 
   isNamed(id: string): boolean {
@@ -643,7 +554,7 @@ export class ElectionGroup implements ElectionHost {
       tookMs: this.election.lastElectionMs,
     });
     this.advance("promoting");
-    const isEmpty = compareRanks(this.known, NOTHING) === 0;
+    const isEmpty = compareRanks(this.data.rank, NOTHING) === 0;
     this.lineage.elected(isEmpty && !this.wasOwned && !this.acceptsLoss);
     this.hasOwned = true;
     this.lag.reset();
@@ -707,7 +618,7 @@ export class ElectionGroup implements ElectionHost {
     const { lease } = this.election;
     if (settings.syncReplicas)
       promises.set(roster.members.map(({ id }) => (isLeading ? lease.promiseEnd(id) : 0)));
-    if (isLeading) this.parts.commitLease.renew(this, end);
+    if (isLeading) this.parts.commitLease.renew(this, lease.commitEnd, end);
     storeLease(this.parts.lease, 0, end);
     if (this.stage === "promoted" && end.monotonicMs > 0) this.advance("open");
   }
@@ -770,7 +681,7 @@ export class ElectionGroup implements ElectionHost {
     this.guestUntilMs = this.clock.monotonicMs() + settings.downAfterMs;
     this.steer();
     this.order({ kind: "look" }, ({ keys, bytes }) => {
-      const { known } = this;
+      const known = this.data.rank;
       // The owner resigns based on this report, so it must cover only durable data.
       this.parts.order({ kind: "secure" }, ({ isUnsafe }) => {
         const about = { isWriter: assignment.writer === settings.id, isOpen: this.isHeld };

@@ -4,8 +4,7 @@
  *
  * What makes two writers impossible:
  * - A member votes once in an epoch, and its vote is on disk before anybody hears of it.
- * - A member that has heard a primary votes for nobody else for `downAfterMs`. One that has just
- *   started may have forgotten whom it heard, so it votes for nobody for as long.
+ * - A member that has heard a primary votes for nobody else while its promise holds (`promise.ts`).
  * - The primary's lease (`lease.ts`) ends before the promises that it rests on.
  *
  * What keeps the best copy: no member stands with, or votes for, less data than it has itself or
@@ -22,7 +21,8 @@
  * A primary that sees a higher epoch while its lease holds stands again, in an even higher one.
  * This brings a member that lost an election back under the current primary. Its history goes on,
  * and a member elected in an epoch between the two would outrank its new writes. So it counts only
- * voters that are still promised to it, and gives up if its lease ends first.
+ * voters that are still promised to it, and gives up if its lease ends first. A voter whose promise
+ * has ended early, and that has used its vote, refuses it.
  *
  * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
@@ -30,12 +30,13 @@
 
 import { assert, verify } from "../base/assert.ts";
 import type { Clock, RandomSource } from "../env/env.ts";
-import { compareRanks, type Rank, SOURCE_OFFSET } from "../replication/rank.ts";
+import { compareRanks, NOTHING, type Rank, SOURCE_OFFSET } from "../replication/rank.ts";
 import type { LeaseEnd } from "../topology/lease.ts";
 import { type AwaitedMembers, awaitedMembers } from "./awaited-members.ts";
 import { Lease, type LeaseTimes } from "./lease.ts";
 import { type ElectionMessage, LOSS_ACCEPTED, NO_ANSWER, WOULD_STAND_IN } from "./message.ts";
 import { type Landmark, PrimaryTrail } from "./primary-trail.ts";
+import { VotePromise } from "./promise.ts";
 
 /** What must outlive the process: the last epoch this member voted in, and for whom. */
 export type Vote = { readonly epoch: number; readonly votedFor: string };
@@ -78,6 +79,10 @@ export type ElectionHost = {
   readonly ignoredIds?: readonly string[];
   /** An operator has given up the data of the members that are missing. */
   readonly acceptsLoss?: boolean;
+  /** This member's replies can wait for a heartbeat's answer, and it may be replaced early. */
+  readonly takesShortPromises?: boolean;
+  /** That member has closed its link, and refuses a new one. */
+  seemsCrashed?(id: string): boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
   favourite(): string;
   /** Won: take writes while the lease holds, under a history of this generation. */
@@ -105,6 +110,7 @@ const PATIENCE_MAX = 8;
 const SAVES_PER_VOTE = 3;
 /** In `downAfterMs`: the wait for a member to save its vote, which takes four disk calls. */
 const SAVE_TIMEOUTS = 4;
+const CRASHED = "the primary has crashed";
 
 export class Election {
   epoch: number;
@@ -128,8 +134,7 @@ export class Election {
   private readonly settings: ElectionSettings;
   private readonly host: ElectionHost;
   private readonly startedMs: number;
-  /** The start of this member's promise not to vote for another candidate. */
-  private primaryHeardMs: number;
+  private readonly promise: VotePromise;
   /** The votes, each with whether its member is intact. */
   private accepted = new Map<string, boolean>();
   private phaseSinceMs = 0;
@@ -159,7 +164,7 @@ export class Election {
     this.majority = ((settings.others.length + 1) >> 1) + 1;
     this.lease = new Lease(host.clock, settings, this.majority - 1);
     this.startedMs = host.clock.monotonicMs();
-    this.primaryHeardMs = this.startedMs;
+    this.promise = new VotePromise(settings, this.startedMs);
   }
 
   /** Once every heartbeat interval. */
@@ -175,7 +180,7 @@ export class Election {
     this.broadcast(this.heartbeat(wouldStandIn ? WOULD_STAND_IN : NO_ANSWER));
     if (this.isSaving) return;
     if (this.phase === "follower") {
-      if (this.shouldStand(now)) this.ask("no primary");
+      if (this.shouldStand(now)) this.ask(this.promise.holds(now) ? CRASHED : "no primary");
     } else if (now - this.phaseSinceMs > this.timeoutMs) this.giveUp(now);
     else if (this.isSettled()) this.requestVotes();
   }
@@ -224,16 +229,13 @@ export class Election {
 
   /** This member is the primary, or has heard it within `downAfterMs`. */
   get hasPrimary(): boolean {
-    const silenceMs = this.host.clock.monotonicMs() - this.primaryHeardMs;
-    return (
-      this.phase === "leader" || (this.primary !== "" && silenceMs < this.settings.downAfterMs)
-    );
+    const isHeard = this.promise.holds(this.host.clock.monotonicMs());
+    return this.phase === "leader" || (this.primary !== "" && isHeard);
   }
 
   /** The members that are down, and without which this one cannot be elected. */
   get neededMembers(): readonly string[] {
-    const silenceMs = this.host.clock.monotonicMs() - this.primaryHeardMs;
-    if (silenceMs < this.settings.downAfterMs || this.host.acceptsLoss) return [];
+    if (this.promise.holds(this.host.clock.monotonicMs()) || this.host.acceptsLoss) return [];
     const awaited = this.awaited();
     if (awaited !== null) return awaited.reason === "missing" ? awaited.ids : [];
     return this.missingWitnesses.filter((id) => !this.isAlive(id));
@@ -253,7 +255,7 @@ export class Election {
   resign(): boolean {
     if (this.phase !== "leader") return false;
     // Give the target as much time as any primary before this member stands again.
-    this.primaryHeardMs = this.host.clock.monotonicMs();
+    this.promise.give("", { epoch: this.epoch, rank: NOTHING }, this.host.clock.monotonicMs());
     this.yieldTo(null);
     return true;
   }
@@ -328,7 +330,7 @@ export class Election {
       // After a restart, epoch 0 must mean that this member has lost its files.
       if (isFirst && !this.isSaving) this.save(() => {});
     }
-    this.primaryHeardMs = now;
+    this.promise.give(from, message, now);
     this.trail.note(from, message.rank, now);
     this.patience = 1;
     this.nextTryMs = 0;
@@ -390,13 +392,32 @@ export class Election {
     const { downAfterMs } = this.settings;
     if (this.diskError !== null || now - this.startedMs < downAfterMs) return false;
     if (this.lease.holds()) return false;
-    if (candidate !== this.primary && now - this.primaryHeardMs < downAfterMs) return false;
+    if (!this.isPromisedTo(candidate) && !this.isFreeFor(rank, now)) return false;
     if (compareRanks(rank, this.host.rank()) < 0) return false;
     return this.awaited(candidate, rank) === null;
   }
 
+  /** That member is this one's primary, and no other has had its vote since. */
+  private isPromisedTo(id: string): boolean {
+    return id === this.primary && (this.epoch === this.promise.epoch || this.votedFor === id);
+  }
+
+  /** No promise keeps this member from electing a copy of this rank. */
+  private isFreeFor(rank: Rank, now: number): boolean {
+    return !this.promise.holds(now) || this.endsEarlyFor(rank, now);
+  }
+
+  private endsEarlyFor(rank: Rank, now: number): boolean {
+    const { host, promise } = this;
+    return promise.mayEndFor(rank, now) && host.seemsCrashed?.(promise.primary) === true;
+  }
+
+  /** A primary that seems to have crashed is missing once this member could replace it. */
   private livePeers(now: number): [string, Peer][] {
-    return [...this.peers].filter(([, { heardMs }]) => now - heardMs < this.settings.downAfterMs);
+    const crashed = this.endsEarlyFor(this.host.rank(), now) ? this.promise.primary : "";
+    return [...this.peers].filter(
+      ([id, { heardMs }]) => now - heardMs < this.settings.downAfterMs && id !== crashed,
+    );
   }
 
   /** See `Candidacy`. A member without files is in epoch 0 until it votes or hears a primary. */
@@ -441,8 +462,9 @@ export class Election {
 
   private shouldStand(now: number): boolean {
     const { downAfterMs, electionTimeoutMs } = this.settings;
-    const silence = now - this.primaryHeardMs;
-    if (silence < downAfterMs || now < this.nextTryMs || !this.isSettled()) return false;
+    const silence = now - this.promise.sinceMs;
+    if (!this.isFreeFor(this.host.rank(), now)) return false;
+    if (now < this.nextTryMs || !this.isSettled()) return false;
     if (this.host.isGathering || this.host.isLeaving) return false;
     if (!this.host.isEligible() && !this.isNeededAsStandIn(now)) return false;
     if (this.awaited() !== null) return false;
@@ -558,14 +580,16 @@ export class Election {
 
   private announce(): void {
     const { epoch } = this;
-    const { id } = this.settings;
+    const { id, others } = this.settings;
     verify(() => this.phase === "leader" && this.primary === id, "a follower announces itself");
     verify(() => this.votedFor === id, "a primary announces an epoch that it has not won");
-    this.lease.beat();
     this.trail.note(this.settings.id, this.host.rank(), this.host.clock.monotonicMs());
     const sentMs = Math.floor(this.host.clock.monotonicMs());
+    // Without this member, the others must still be a majority.
+    const mayBeShort = this.host.takesShortPromises === true && others.length >= this.majority;
+    const isShort = this.lease.beat(sentMs, mayBeShort);
     this.host.leaseUntil(this.lease.end);
-    this.broadcast({ verb: "ANNOUNCE", epoch, sentMs, rank: this.host.rank() });
+    this.broadcast({ verb: "ANNOUNCE", epoch, sentMs, rank: this.host.rank(), isShort });
   }
 
   private giveUp(now: number): void {

@@ -3,6 +3,10 @@
  * member for `downAfterMs`, counted from receipt. The primary counts from when it sent the
  * heartbeat, and stops earlier by two heartbeats plus 5%, to allow for clock drift.
  *
+ * A heartbeat may ask for a short promise. The member may then vote after `shortPromiseMs` already,
+ * if the primary seems to have crashed (`promise.ts`). So there are two ends: writes run until
+ * `end`, and are acknowledged until `commitEnd`, which counts only the promises that bind.
+ *
  * Answers to heartbeats sent before the machine slept do not count (`topology/lease.ts`). The
  * margin allows each of the two clocks to be off by one heartbeat.
  */
@@ -11,19 +15,35 @@ import { hasEnded, type LeaseEnd, NO_LEASE, SleepWatch } from "../topology/lease
 
 export type LeaseTimes = { readonly heartbeatMs: number; readonly downAfterMs: number };
 
+const SHORT_HEARTBEATS = 5;
+const SHORT_MS_MIN = 1000;
+
 export function leaseLength({ heartbeatMs, downAfterMs }: LeaseTimes): number {
   return downAfterMs - 2 * heartbeatMs - downAfterMs / 20;
 }
 
+export function shortPromiseMs({ heartbeatMs, downAfterMs }: LeaseTimes): number {
+  return Math.min(downAfterMs, Math.max(SHORT_HEARTBEATS * heartbeatMs, SHORT_MS_MIN));
+}
+
 export class Lease {
   end: LeaseEnd = NO_LEASE;
+  commitEnd: LeaseEnd = NO_LEASE;
   private readonly clock: Clock;
   private readonly lengthMs: number;
+  private readonly shortLengthMs: number;
+  private readonly heartbeatMs: number;
   private readonly sleeps: SleepWatch;
   /** The number of other members that must answer. */
   private readonly needed: number;
   /** By member: when the last heartbeat that it answered was sent. */
   private readonly answered = new Map<string, number>();
+  /** By member: until when it votes for nobody else, even if this member seems to have crashed. */
+  private readonly bound = new Map<string, number>();
+  /** When the heartbeats that asked for a short promise were sent, as long as they could count. */
+  private readonly shortBeats: number[] = [];
+  /** When the last heartbeat that a majority answered was sent, or else the first; 0 for none. */
+  private confirmedMs = 0;
   /** Heartbeats sent up to this moment do not count. */
   private validFromMs = 0;
   /** The same for single members, which have left. */
@@ -32,6 +52,8 @@ export class Lease {
   constructor(clock: Clock, times: LeaseTimes, needed: number) {
     this.clock = clock;
     this.lengthMs = leaseLength(times);
+    this.shortLengthMs = leaseLength({ ...times, downAfterMs: shortPromiseMs(times) });
+    this.heartbeatMs = times.heartbeatMs;
     this.sleeps = new SleepWatch(clock, times.heartbeatMs);
     this.needed = needed;
   }
@@ -48,6 +70,8 @@ export class Lease {
     const validFromMs = Math.max(this.validFromMs, this.forgottenMs.get(member) ?? 0);
     if (sentMs <= validFromMs || sentMs > this.clock.monotonicMs()) return;
     this.answered.set(member, Math.max(sentMs, this.answeredMs(member)));
+    const lengthMs = this.shortBeats.includes(sentMs) ? this.shortLengthMs : this.lengthMs;
+    this.bound.set(member, Math.max(sentMs + lengthMs, this.bound.get(member) ?? 0));
     this.count();
   }
 
@@ -56,7 +80,9 @@ export class Lease {
     this.holds();
     this.forgottenMs.set(member, this.clock.monotonicMs());
     if (!this.answered.delete(member)) return;
+    this.bound.delete(member);
     this.end = NO_LEASE;
+    this.commitEnd = NO_LEASE;
     this.count();
   }
 
@@ -67,32 +93,48 @@ export class Lease {
 
   private count(): void {
     // The majority is this member and the `needed` others that answered last.
-    const latest = [...this.answered.values()].sort((a, b) => b - a)[this.needed - 1];
-    if (latest !== undefined) this.extend(latest);
+    const ofMajority = (times: Map<string, number>): number | undefined =>
+      [...times.values()].sort((a, b) => b - a)[this.needed - 1];
+    const latest = ofMajority(this.answered);
+    if (latest !== undefined) this.extend(latest, ofMajority(this.bound)!);
   }
 
-  /** The monotonic time until which this member's promise is sure to hold; 0 for none. */
+  /** The monotonic time until which this member's long promise is sure to hold; 0 for none. */
   promiseEnd(member: string): number {
     const sentMs = this.answered.get(member);
     return sentMs === undefined ? 0 : sentMs + this.lengthMs;
   }
 
-  /** A heartbeat goes out. A member that is alone needs no answer. */
-  beat(): void {
+  /**
+   * A heartbeat goes out. Returns whether it asks for a short promise, which it does not while the
+   * answers come too late to keep a short lease. A member that is alone needs no answer.
+   */
+  beat(sentMs: number, mayBeShort: boolean): boolean {
+    const { shortBeats } = this;
     this.holds();
-    if (this.needed === 0) this.extend(this.clock.monotonicMs());
+    if (this.needed === 0) this.extend(sentMs, sentMs + this.lengthMs);
+    this.confirmedMs ||= sentMs;
+    while (shortBeats.length > 0 && shortBeats[0]! + this.lengthMs < sentMs) shortBeats.shift();
+    const isInTime = sentMs - this.confirmedMs <= this.shortLengthMs - this.heartbeatMs;
+    const isShort = mayBeShort && isInTime && this.shortLengthMs < this.lengthMs;
+    if (isShort) shortBeats.push(sentMs);
+    return isShort;
   }
 
   /** Ends the lease; only answers to later heartbeats begin a new one. */
   drop(): void {
     this.end = NO_LEASE;
+    this.commitEnd = NO_LEASE;
+    this.confirmedMs = 0;
     this.answered.clear();
+    this.bound.clear();
     this.validFromMs = this.clock.monotonicMs();
   }
 
-  private extend(sentMs: number): void {
+  private extend(sentMs: number, boundUntilMs: number): void {
     const monotonicMs = sentMs + this.lengthMs;
-    if (monotonicMs <= this.end.monotonicMs) return;
-    this.end = this.sleeps.endAt(monotonicMs);
+    this.confirmedMs = Math.max(this.confirmedMs, sentMs);
+    if (monotonicMs > this.end.monotonicMs) this.end = this.sleeps.endAt(monotonicMs);
+    if (boundUntilMs > this.commitEnd.monotonicMs) this.commitEnd = this.sleeps.endAt(boundUntilMs);
   }
 }

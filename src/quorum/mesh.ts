@@ -23,7 +23,7 @@ import { PeerDialer } from "../topology/peer-dialer.ts";
 import type { GroupMessage } from "./message.ts";
 import { messageWords, parseMessage, WordReader } from "./wire.ts";
 
-/** 2: one stream carries all scopes of an owner. */
+/** 2: one stream carries all scopes of an owner, and a heartbeat may ask for a short promise. */
 const PROTOCOL = 2;
 /** Version 1 names no number. It requires this at the end of a nonce. */
 const FIRST_SUFFIX = "+files+owners+floor+leave+lineage";
@@ -49,9 +49,12 @@ type Wire = {
   readonly link: Link;
   readonly isDialled: boolean;
   readonly nonce: string;
-  stage: "hello" | "proof" | "open";
+  /** "used": the other end has taken it as open too, and has sent a message. */
+  stage: "hello" | "proof" | "open" | "used";
   peer: string;
   peerNonce: string;
+  /** The peer's version, once it has proved itself. */
+  protocol: number;
   heardMs: number;
   /** The messages that wait for the end of `gather`. */
   readonly output: RequestText;
@@ -66,6 +69,8 @@ type Peer = {
   triedMs: number;
   /** When it last answered with another secret or other settings. */
   mismatchMs: number;
+  /** Since its last link: it has closed that one, and then a dial has failed too. */
+  loss: "none" | "closed" | "refused";
 };
 
 const OLD_SCOPES =
@@ -93,7 +98,7 @@ export class Mesh {
     for (const member of roster.members.filter((one) => one !== roster.self)) {
       const dialer = new PeerDialer({ network, after: (ms, run) => timers.after(ms, run) });
       const times = { triedMs: clock.monotonicMs(), mismatchMs: Number.NEGATIVE_INFINITY };
-      this.peers.set(member.id, { member, dialer, giveUp: null, ...times });
+      this.peers.set(member.id, { member, dialer, giveUp: null, loss: "none", ...times });
     }
   }
 
@@ -101,6 +106,10 @@ export class Mesh {
   isMismatched(id: string): boolean {
     const { clock, silenceMs } = this.parts;
     return !this.isLinked(id) && clock.monotonicMs() - this.peers.get(id)!.mismatchMs < silenceMs;
+  }
+
+  seemsCrashed(id: string): boolean {
+    return this.peers.get(id)?.loss === "refused";
   }
 
   isLinked(id: string): boolean {
@@ -111,7 +120,9 @@ export class Mesh {
   send(to: string, group: number, message: GroupMessage): void {
     const wire = this.open.get(to);
     if (wire === undefined) return;
-    wire.output.request(messageWords(group, message));
+    // A member of version 1 keeps the long promise in any case.
+    const isOld = wire.protocol === 1 && message.verb === "ANNOUNCE";
+    wire.output.request(messageWords(group, isOld ? { ...message, isShort: false } : message));
     if (!this.isGathering) this.flush(wire);
   }
 
@@ -126,7 +137,7 @@ export class Mesh {
   accept(link: Link): LinkHandler {
     // Close the oldest unauthenticated link, so that idle connections cannot lock members out.
     if (this.wires.size >= QUORUM_LINKS_MAX) {
-      this.close([...this.wires].find(({ stage }) => stage !== "open")!);
+      this.close([...this.wires].find((wire) => this.open.get(wire.peer) !== wire)!);
     }
     return this.begin(link, "");
   }
@@ -167,6 +178,7 @@ export class Mesh {
     this.endDial(peer);
     peer.giveUp = peer.dialer.connect({ host, port: quorumPort }, lastSeen, (link) => {
       peer.giveUp = null;
+      if (link === null && peer.loss === "closed") peer.loss = "refused";
       return link === null ? null : this.begin(link, id);
     });
   }
@@ -180,6 +192,7 @@ export class Mesh {
       stage: "hello",
       peer,
       peerNonce: "",
+      protocol: 0,
       heardMs: clock.monotonicMs(),
       output: new RequestText(),
     };
@@ -195,9 +208,20 @@ export class Mesh {
         });
       },
       onDrain: () => {},
-      onEnd: () => this.close(wire),
-      onClose: () => this.close(wire),
+      onEnd: () => this.ended(wire),
+      onClose: () => this.ended(wire),
     };
+  }
+
+  /** The other end has closed the link. A proxy refuses a dial in that way. */
+  private ended(wire: Wire): void {
+    const peer = this.peers.get(wire.peer);
+    if (!this.wires.has(wire)) return;
+    this.close(wire);
+    if (wire.stage === "used") {
+      peer!.loss = "closed";
+      this.dial(peer!);
+    } else if (wire.isDialled && peer!.loss === "closed") peer!.loss = "refused";
   }
 
   /** False closes the link. */
@@ -208,6 +232,7 @@ export class Mesh {
     if (wire.stage === "proof") return this.takeProof(wire, words);
     const parsed = parseMessage(words);
     if (parsed === null || roster.groups[parsed.group] === undefined) return false;
+    wire.stage = "used";
     heard(wire.peer, parsed.group, parsed.message);
     return true;
   }
@@ -236,10 +261,11 @@ export class Mesh {
       if (!wire.isDialled) this.write(wire, ["PROOF", "", ""]);
       return this.refuse(wire, "its quorum-secret differs");
     }
-    const protocol = protocolOf(wire.peerNonce);
-    if (protocol === 0) return this.refuse(wire, "it runs a release before 0.11.0, so upgrade it");
+    wire.protocol = protocolOf(wire.peerNonce);
+    if (wire.protocol === 0)
+      return this.refuse(wire, "it runs a release before 0.11.0, so upgrade it");
     if (!wire.isDialled) this.prove(wire);
-    if (protocol === 1 && roster.groups.length > 1) return this.refuse(wire, OLD_SCOPES);
+    if (wire.protocol === 1 && roster.groups.length > 1) return this.refuse(wire, OLD_SCOPES);
     if (theirs !== sharedSettings)
       return this.refuse(wire, `it has ${theirs}; this member has ${sharedSettings}`);
     const older = this.open.get(wire.peer);
@@ -253,6 +279,7 @@ export class Mesh {
     if (address !== null) this.addresses.set(wire.peer, address);
     this.open.set(wire.peer, wire);
     this.problems.delete(wire.peer);
+    this.peers.get(wire.peer)!.loss = "none";
     this.parts.linked(wire.peer);
     return true;
   }

@@ -38,6 +38,8 @@ export type ElectionMessage =
       readonly epoch: number;
       readonly sentMs: number;
       readonly rank: Rank;
+      /** It asks for a short promise: see `promise.ts`. Missing in version 1 of the protocol. */
+      readonly isShort?: boolean;
     }
   /** Would you vote for me in this epoch? Changes nothing. */
   | { readonly verb: "PREVOTE"; readonly epoch: number; readonly rank: Rank }

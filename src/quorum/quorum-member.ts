@@ -403,6 +403,8 @@ export class QuorumMember {
       random,
       timers: this.parts.timers,
       mayBePrimary: () => config.number("replica-priority") > 0,
+      takesShortPromises: () =>
+        config.flag("failover-on-crash") && !this.parts.isEmbedded && !this.settings.syncReplicas,
       isPersistent: () => mayKeepData(config),
       persistentMembers: this.persistent,
       silentlyLoading: () => [...this.probes].filter(([, one]) => one.isLoading).map(([id]) => id),
@@ -466,6 +468,7 @@ export class QuorumMember {
 
   private electionStatus(): ElectionStatus {
     const { election, lineage } = this.groups[PRIMARY_GROUP]!;
+    const reports = this.groups.map(({ electionReport }) => electionReport);
     const [problem] = this.mesh.problems.values();
     const diskError = this.groups
       .map((group) => group.election.diskError)
@@ -475,8 +478,8 @@ export class QuorumMember {
       votedFor: election.votedFor,
       alive: election.countAlive(),
       lastElectionMs: Math.ceil(election.lastElectionMs),
-      wait: this.groups.find(({ waitText }) => waitText !== "")?.waitText ?? "",
-      lagging: [...new Set(this.groups.flatMap(({ lagging }) => lagging))].sort(),
+      wait: reports.find(({ waitText }) => waitText !== "")?.waitText ?? "",
+      lagging: [...new Set(reports.flatMap(({ lagging }) => lagging))].sort(),
       lineage: lineage.nameAmong(this.roster.members),
       addresses: [...this.mesh.addresses],
       siblings: this.siblings.list(this.groups[PRIMARY_GROUP]!),

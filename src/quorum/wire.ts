@@ -1,13 +1,14 @@
 /**
  * The quorum port speaks RESP arrays of bulk strings: the verb, the number of a group, then the
- * fields that `FIELDS` lists for the verb. A position or a rank takes two words.
+ * fields that `FIELDS` lists for the verb. A position or a rank takes two words. An option comes
+ * last, and takes a word only if it is set.
  */
 
 import { EPOCH_MAX, QUORUM_MESSAGE_BYTES_MAX } from "../limits.ts";
 import { type Rank, wireOffset } from "../replication/rank.ts";
 import type { GroupMessage } from "./message.ts";
 
-type Kind = "number" | "flag" | "text" | "position";
+type Kind = "number" | "flag" | "text" | "position" | "option";
 type Fields = {
   readonly [Message in GroupMessage as Message["verb"]]: Record<
     Exclude<keyof Message, "verb">,
@@ -17,7 +18,7 @@ type Fields = {
 
 const FIELDS: Fields = {
   HB: { epoch: "number", answers: "number", rank: "position", isEligible: "flag" },
-  ANNOUNCE: { epoch: "number", sentMs: "number", rank: "position" },
+  ANNOUNCE: { epoch: "number", sentMs: "number", rank: "position", isShort: "option" },
   PREVOTE: { epoch: "number", rank: "position" },
   OFFER: { epoch: "number", rank: "position" },
   ACCEPT: { epoch: "number", isTrial: "flag" },
@@ -46,7 +47,8 @@ export function messageWords(group: number, message: GroupMessage): string[] {
     if (kind === "position") {
       const rank = value as Rank;
       words.push(String(rank.generation), String(wireOffset(rank)));
-    } else words.push(String(kind === "flag" ? Number(value) : value));
+    } else if (kind !== "option") words.push(String(kind === "flag" ? Number(value) : value));
+    else if (value === true) words.push("1");
   }
   return words;
 }
@@ -69,7 +71,8 @@ export function parseMessage(
   for (const [name, kind] of Object.entries<Kind>(FIELDS[verb])) {
     if (kind === "position") message[name] = { generation: number(), offset: number() };
     else if (kind === "text") message[name] = words[at++];
-    else message[name] = kind === "flag" ? number() !== 0 : number();
+    else if (kind !== "option") message[name] = kind === "flag" ? number() !== 0 : number();
+    else if (at < words.length) message[name] = number() !== 0;
   }
   isValid &&= Math.abs(Number(message["epoch"] ?? 0)) <= EPOCH_MAX;
   const parsed = message as GroupMessage;

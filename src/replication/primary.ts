@@ -13,6 +13,7 @@ import type { JournalOwner } from "../journal/log/journal-owner.ts";
 import { statIndex } from "../observe/counters.ts";
 import { REPLICAS_MAX } from "../observe/replication-status.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
+import { SharedCommitLease } from "../topology/commit-lease.ts";
 import { PRIMARY_GROUP } from "../topology/group-map.ts";
 import { UNSENT_MOST } from "./file-transfer.ts";
 import { FullSync } from "./full-sync.ts";
@@ -67,6 +68,7 @@ export class Primary implements ReplicationLimits {
   private readonly parts: JournalDeps;
   private readonly host: PrimaryHost;
   private readonly fullSync: FullSync;
+  private readonly commitLease: SharedCommitLease;
   private pingedMs = 0;
   /** When the last replica disconnected; 0 while any is connected. */
   private aloneSinceMs = 0;
@@ -75,6 +77,7 @@ export class Primary implements ReplicationLimits {
   constructor(parts: JournalDeps, host: PrimaryHost) {
     this.parts = parts;
     this.host = host;
+    this.commitLease = new SharedCommitLease(parts.context.store.control);
     this.progress = new Progress(parts, () => this.journal?.end ?? 0);
     this.watcher = new LogWatcher(parts.context.replicationStatus);
     this.lagNotice = new LagNotice(parts.context.replicationStatus, this.replicas);
@@ -169,6 +172,12 @@ export class Primary implements ReplicationLimits {
     const { replication, groups } = this.parts.context;
     if (groups === null || groups.isDivided || replication.primary !== null) return false;
     return groups.leaseLeftMs(PRIMARY_GROUP) === 0;
+  }
+
+  /** No offset counts for WAIT meanwhile, since its replica may have voted for another primary. */
+  get mayBeReplaced(): boolean {
+    const { groups, store } = this.parts.context;
+    return groups !== null && this.commitLease.hasLapsed(store.clock);
   }
 
   private freeRow(): number {
@@ -360,9 +369,7 @@ export class Primary implements ReplicationLimits {
     const { progress } = this;
     const replica = this.replicas.get(client);
     if (replica === undefined) return;
-    // Without a lease, ignore the offsets, so that they cannot satisfy WAIT: the replica may
-    // already have voted for another primary.
-    if (this.isUnelected) this.hear(replica, -1, -1);
+    if (this.isUnelected || this.mayBeReplaced) this.hear(replica, -1, -1);
     else this.hear(replica, progress.plausible(offset), progress.plausible(synced));
     if (replica.state === "online" && !replica.isStreaming) {
       replica.isStreaming = true;

@@ -24,7 +24,7 @@ import {
   storeLease,
 } from "./lease.ts";
 
-/** How long replies wait for a renewal, from when the main thread sees that one is needed. */
+/** How long replies wait for a renewal, from when the main thread sees admissions end. */
 const RENEWAL_MS = 2000;
 /** The journal sees a loss at its next tick, and threads close waiting clients for two more. */
 const CLOSING_MS = 500;
@@ -95,7 +95,7 @@ export class SharedCommitLease {
   }
 }
 
-type Held = LeaseEnd & { lapseSeenMs: number | null };
+type Held = LeaseEnd & { readonly admission: LeaseEnd; lapseSeenMs: number | null };
 
 /**
  * The main thread's side. Each lease is named by its holder: an election group, or a cluster node.
@@ -122,10 +122,13 @@ export class CommitLease {
     return held !== undefined && !hasEnded(held, this.clock);
   }
 
-  /** Call it before any write is admitted under the new end. */
-  renew(holder: object, end: LeaseEnd): void {
-    if (hasEnded(end, this.clock)) return;
-    this.leases.set(holder, { ...end, lapseSeenMs: null });
+  /**
+   * Call it before any write is admitted under the new end. If writes are admitted beyond `end`,
+   * their replies wait, and `end` may have passed already.
+   */
+  renew(holder: object, end: LeaseEnd, admission: LeaseEnd = end): void {
+    if (hasEnded(admission, this.clock)) return;
+    this.leases.set(holder, { ...end, admission, lapseSeenMs: null });
     this.show();
   }
 
@@ -161,7 +164,7 @@ export class CommitLease {
   /** Many times a second. */
   tick(): void {
     for (const [holder, held] of this.leases) {
-      if (this.holds(holder)) continue;
+      if (!hasEnded(held.admission, this.clock)) continue;
       const nowMs = this.clock.monotonicMs();
       held.lapseSeenMs ??= nowMs;
       if (nowMs - held.lapseSeenMs >= RENEWAL_MS) this.end(holder, false);

@@ -1,4 +1,4 @@
-/** Members with many scopes agree, and hear each other, through writes, moves, flushes and kills. */
+/** Members with many scopes agree through writes, messages, moves, flushes and kills. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { until } from "../replication/support.ts";

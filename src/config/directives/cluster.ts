@@ -143,7 +143,8 @@ export const CLUSTER: readonly DirectiveSpec[] = [
     name: "failover-on-crash",
     type: yesNo,
     default: "yes",
-    summary: "With proof that a primary's process has ended, elect its successor at once.",
+    summary:
+      "If a primary's process has ended, elect its successor without waiting for the timeout. In a quorum, the primary's own setting counts.",
     differs: "ZeroHop only.",
   },
   {

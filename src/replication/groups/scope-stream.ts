@@ -1,8 +1,8 @@
 /**
  * The keys of one group on a member with scopes: written here, or followed from their owner.
  * Offsets are those of the owner's log. An owner serves only followers that name its generation,
- * and takes the group out of their streams before it follows another member, so it never forwards changes that it
- * received as a follower.
+ * and takes the group out of their streams before it follows another member. So it never forwards
+ * changes that it received as a follower.
  */
 
 import { verify } from "../../base/assert.ts";

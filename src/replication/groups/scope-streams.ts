@@ -18,7 +18,11 @@ export type ScopesHost = {
   readonly copies: Copies;
   readonly snapshots: ScopeSnapshots;
   readonly earlier: EarlierScopes;
-  readonly primary: { readonly progress: Progress; scopeSync: ScopeSync | null };
+  readonly primary: {
+    readonly progress: Progress;
+    readonly mayBeReplaced: boolean;
+    scopeSync: ScopeSync | null;
+  };
   readonly journal: Journal | null;
   logEnd(): number;
   noteGroup(key: string, note: GroupNote): void;
@@ -77,7 +81,7 @@ export function openScopeStreams(
 /**
  * For WAIT, a member has reached an offset once it has acknowledged that offset in every group that
  * this server owns. Without a lease nothing counts, since the follower may have voted for a member
- * that lacks the write.
+ * that lacks the write. While only the short lease has lapsed, no new offset does.
  */
 function showAcknowledged(
   { context }: JournalDeps,
@@ -89,11 +93,14 @@ function showAcknowledged(
   const nowMs = clock.monotonicMs();
   const led = streams.filter(({ isLeading }) => isLeading);
   const hasLeases = streams.every((one, group) => !one.isLeading || groups.leaseLeftMs(group) > 0);
+  const { mayBeReplaced } = primary;
   for (const [index, { id }] of groups.roster.members.entries()) {
     const heardMs = (led.length > 0 ? copies.scopeFeeds.get(id)?.heardMs : undefined) ?? nowMs;
     let offset = hasLeases ? Number.POSITIVE_INFINITY : -1;
     for (let i = 0; i < led.length && offset >= 0; i++)
       offset = Math.min(offset, primary.progress.offsetOf(led[i]!.followerOf(id)));
+    if (mayBeReplaced)
+      offset = Math.min(offset, context.replicationStatus.appliedBy(REPLICAS_MAX + index));
     context.replicationStatus.heard(
       REPLICAS_MAX + index,
       offset,
