@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { writersOf } from "../nodes/checks.ts";
 import { breakStreams } from "../nodes/faults.ts";
-import { PORT, type SimServer } from "../nodes/server.ts";
-import type { Stage } from "../nodes/stage.ts";
+import { PORT, SimServer } from "../nodes/server.ts";
+import { Stage } from "../nodes/stage.ts";
+import { DIRECTIVES } from "../worlds/quorum.ts";
 import { quorum } from "./members.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 import { exited, stop } from "./stopping.ts";
@@ -295,4 +296,21 @@ test("a running replica replaces a primary that was shut down only if it has the
   stop(stage, primary);
   assert.equal(writer().name, replica.name);
   assert.equal(replica.ask("GET", "{b}"), "new");
+});
+
+test("a writer that is stopped just after its fallback has got the first key hands over", () => {
+  const stage = new Stage("early stop");
+  const all = { ...DIRECTIVES, scopes: "p:=n1|n2", "quorum-heartbeat-ms": 200 };
+  const [writer, fallback] = [1, 2, 3].map(
+    (n) => new SimServer(stage, n, { ...all, "quorum-node-id": `n${n}` }, 1),
+  ) as [SimServer, SimServer];
+  stage.until(() => (writer.ask("SET", "p:k", 1) === "OK" ? null : "nobody writes"));
+  stage.time.run(3000);
+  fallback.kill();
+  fallback.disk.erase(() => true);
+  fallback.start();
+  while (fallback.askWithin(0, ["GET", "p:k"]) !== "1") stage.time.run(1);
+  writer.terminate();
+  stage.until(() => (fallback.takesWrite("p:") ? null : "the fallback does not write"));
+  assert.equal(stage.elections.at(-1)!.cause, "hand-over");
 });

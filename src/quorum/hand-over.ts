@@ -10,6 +10,7 @@ import type { Transfers, TransfersParts } from "./transfers.ts";
 const POLL_MS = 5;
 /** Writes wait for the target, so it must have been heard lately. */
 const RECENT_MS = 1000;
+const REPORT_HEARTBEATS = 3;
 
 type Parts = Omit<TransfersParts, "showFailover">;
 type HandedOver = (failure: string | null) => void;
@@ -58,7 +59,20 @@ class GroupHandOver {
     if (delay !== null) group.transfer!.abort(`this member is stopping, and ${delay}`);
     const refusal = group.isMoving ? null : this.start(transfers);
     if (refusal === null) this.watch(done);
+    else if (this.mayHearOfCopy) this.parts.timers.after(POLL_MS, () => this.begin(transfers, done));
     else done(refusal);
+  }
+
+  /** A member looks at its data with one heartbeat, and reports that with the next. */
+  private get mayHearOfCopy(): boolean {
+    const { absence, clock } = this.parts;
+    const { election, isHeld, parts } = this.group;
+    const waitMs = Math.min(REPORT_HEARTBEATS * parts.settings.heartbeatMs, this.limitMs / 2);
+    const isLinked = (id: string): boolean => absence(id) === null && election.isAlive(id);
+    const mayTakeOver = ([id, { isEligible }]: [string, { isEligible: boolean }]): boolean =>
+      isLinked(id) && (isEligible || this.group.isNamed(id));
+    const isInTime = clock.monotonicMs() - this.startMs < waitMs;
+    return isHeld && isInTime && election.peers.entries().some(mayTakeOver);
   }
 
   private start(transfers: Transfers): string | null {
