@@ -51,7 +51,7 @@ export const MESSAGE_NO_LEASE: number = 64 << 16;
 export const MESSAGE_RESTARTED: number = 64 << 16;
 /** In a ping or pong: the sender voted for a replica of the receiver that has since been silent. */
 export const MESSAGE_OPEN_VOTE: number = 128 << 16;
-/** The same bit from a replica: it won an election, and is saving that before claiming slots. */
+/** The same bit from a replica: it may yet win its election, or is saving that it has. */
 export const MESSAGE_ELECTED: number = 128 << 16;
 
 /** Indexed by wire number, and named as in CLUSTER INFO. */

@@ -147,7 +147,8 @@ export class BusSender {
     const { settings, myself } = view;
     const { tlsCluster, tcpPort, tlsPort } = settings;
     const { flags, configEpoch, slots, replicaOf } = this.#claim;
-    const elected = myself.isVoter && replicaOf !== "" ? MESSAGE_ELECTED : 0;
+    const mayHaveWon = myself.isVoter || view.nowMs <= view.lateWinUntilMs;
+    const elected = mayHaveWon && replicaOf !== "" ? MESSAGE_ELECTED : 0;
     const stop = myself.isPrimary && replicaOf === "" ? stopFlagsOf(view) : 0;
     const header: Header = {
       flags,
@@ -207,7 +208,7 @@ function claimOf({ myself }: View): Claim {
   };
 }
 
-/** Some random nodes, plus all unreachable ones, so that a majority agrees on failures quickly. */
+/** Some random nodes, plus those that may have failed, so that a majority agrees on that quickly. */
 function chooseGossip(view: View, receiver: ClusterNode | null): GossipEntry[] {
   const { all, myself } = view.nodes;
   const wanted = Math.min(
@@ -224,6 +225,8 @@ function chooseGossip(view: View, receiver: ClusterNode | null): GossipEntry[] {
     if (isUseful && !node.is(NODE_PFAIL | NODE_NOADDR) && isTold(node)) chosen.add(node);
   }
   for (const node of all) if (node.is(NODE_PFAIL) && isTold(node)) chosen.add(node);
+  const { primary } = myself;
+  if (primary !== null && primary.pingSentMs !== 0 && isTold(primary)) chosen.add(primary);
   return [...chosen].map((node) => gossipEntry(view, node));
 }
 

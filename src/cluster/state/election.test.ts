@@ -130,3 +130,55 @@ test("a winner that was just cut off stops serving as soon as it compares copies
   assert.equal(view.isOk, false);
   world.mustSoon("it serves again", () => view.isOk, 2 * NODE_TIMEOUT_MS);
 });
+
+test("a candidate that wins with slow votes, and cannot save that, keeps its primary from serving", (t) => {
+  const world = cluster(41, 1);
+  const { a, d } = world.named;
+  // Each vote arrives after the voters' usual wait for its outcome.
+  const { gotVote } = d.state.election;
+  t.mock.method(d.state.election, "gotVote", (...all: Parameters<typeof gotVote>) =>
+    world.after(1800, () => d.state.enter(() => gotVote.apply(d.state.election, all))),
+  );
+  world.split([a], world.nodes.slice(1));
+  const { check } = world;
+  world.check = () => {
+    d.isDiskBroken = d.state.view.myself.isPrimary;
+    check();
+  };
+  world.mustSoon("it wins", () => d.isDiskBroken, 60_000);
+  world.check = check;
+  t.mock.restoreAll();
+  world.heal();
+  world.run(4 * NODE_TIMEOUT_MS);
+  assert.ok(!a.accepts(0) || a.state.view.myself.configEpoch > d.state.view.myself.configEpoch);
+  d.isDiskBroken = false;
+  world.mustSoon("agreement", () => isAtRest(world), 60_000);
+});
+
+for (const nodeTimeoutMs of [5000, 15_000]) {
+  const cutOff = (seed: number): World => {
+    const world = cluster(seed, 1 + (seed % 2), { nodeTimeoutMs });
+    world.run(nodeTimeoutMs + world.random.below(nodeTimeoutMs));
+    world.split(world.nodes.slice(0, 1), world.nodes.slice(1));
+    return world;
+  };
+
+  test(`a silent primary is replaced within a second of a timeout of ${nodeTimeoutMs} ms`, () => {
+    for (let seed = 1; seed <= 6; seed++) {
+      const world = cutOff(seed);
+      const isReplaced = (): boolean => world.nodes.slice(1).some((node) => node.accepts(0));
+      world.mustSoon("a new owner", isReplaced, nodeTimeoutMs + 900);
+    }
+  });
+
+  test(`a silence just below a timeout of ${nodeTimeoutMs} ms causes no election`, () => {
+    for (let seed = 1; seed <= 4; seed++) {
+      const world = cutOff(seed);
+      const { asked } = countVotes(world);
+      world.run(nodeTimeoutMs - 300);
+      world.heal();
+      world.run(nodeTimeoutMs);
+      assert.equal(asked.size, 0);
+    }
+  });
+}

@@ -27,14 +27,17 @@ import { VOTE_FRESH_MS, VOTE_TIMEOUTS } from "./ballot.ts";
 import { copyOf, judgeCopy, type OrphanedReplica } from "./better-copy.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
+import { SILENCE_MARGIN_MS } from "./failure.ts";
 import { lacksFinalWrites } from "./final-rank.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 
-/** Gives every node time to hear that the primary has failed. */
+/** Gives every node time to hear that the primary has failed, and its lease time to end. */
 const DELAY_MS = 500;
+/** In place of both delays, where the voters have waited for the rest: see `#isPrompt`. */
+const PROMPT_DELAY_MS = DELAY_MS - SILENCE_MARGIN_MS;
 /** Makes it unlikely that siblings of equal rank stand at the same time. */
 const DELAY_RANDOM_MS = 500;
 /** For each sibling that has more of the data, or wins the tie. */
@@ -313,9 +316,7 @@ export class Election {
 
   /** Without a majority, a silent primary is never even marked as failed. */
   #whyNotFailed(): Obstacle {
-    const { nodes, quorum } = this.#view;
-    const voters = nodes.all.filter((node) => node.isVoter && node.isWorking);
-    return voters.length < quorum ? "no-majority" : "none";
+    return this.#voters.length < this.#view.quorum ? "no-majority" : "none";
   }
 
   /** After a crash: no surviving node has more data than this one, or can get more. */
@@ -359,13 +360,33 @@ export class Election {
     this.#epoch = 0;
     this.#freshMs = VOTE_FRESH_MS;
     this.#rank = this.#rankAmongSiblings(primary);
-    const delay = DELAY_MS + host.random.below(DELAY_RANDOM_MS) + this.#rank * DELAY_RANK_MS;
+    const isPrompt = this.#cause === "silence" && this.#isPrompt(primary);
+    const leastMs = isPrompt ? PROMPT_DELAY_MS : DELAY_MS + host.random.below(DELAY_RANDOM_MS);
+    const delay = leastMs + this.#rank * DELAY_RANK_MS;
+    // The voters must know of the failure before they get the request.
+    if (isPrompt) this.#busSender.broadcast({ kind: "fail", id: primary.id }, {}, this.#voters);
     this.#startMs =
       nowMs + { operator: 0, crash: this.#rank * CRASH_DELAY_MS, silence: delay }[this.#cause];
     const tellOffset = (): void => this.#busSender.announce(this.#siblings(primary));
     // A slow read may hold up the primary's last writes, and the offset with them.
     if (this.#cause === "silence") host.awaitStream?.(tellOffset);
     tellOffset();
+  }
+
+  get #voters(): ClusterNode[] {
+    return this.#view.nodes.all.filter((node) => node.isVoter && node.isWorking);
+  }
+
+  /**
+   * True for the first attempt among nodes of ZeroHop, which break ties by ID. The primary must have
+   * been silent here too, since reports of its failure may be older than its last answers.
+   */
+  #isPrompt(primary: ClusterNode): boolean {
+    const { nowMs, settings } = this.#view;
+    const isFirst = nowMs - primary.failedMs < DELAY_MS;
+    const involved = [primary, ...this.#voters, ...this.#siblings(primary)];
+    const isSilent = nowMs - primary.heardMs > settings.nodeTimeoutMs;
+    return isFirst && isSilent && involved.every(({ isZeroHop }) => isZeroHop);
   }
 
   /** Waits for siblings that have turned out to have more of the data. */
@@ -409,6 +430,8 @@ export class Election {
     this.#votes.clear();
     this.#claimedEpoch = view.myself.speaksFor.configEpoch;
     this.#staleMs = view.nowMs + this.#freshMs;
+    // A voter would take this node's messages after `VOTE_FRESH_MS` for proof that it has lost.
+    if (this.#freshMs > VOTE_FRESH_MS) view.lateWinUntilMs = this.#staleMs;
     const epoch = ++view.currentEpoch;
     this.#epoch = epoch;
     const cause = { operator: MESSAGE_FORCEACK, crash: MESSAGE_CRASH, silence: 0 }[this.#cause];

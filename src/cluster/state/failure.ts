@@ -12,6 +12,8 @@ import type { View } from "./view.ts";
 /** In node timeouts: how long a report is valid, and how long a failed primary stays failed. */
 const REPORT_TIMEOUTS = 2;
 const UNDO_TIMEOUTS = 2;
+/** A primary's lease has ended for this long when a voter suspects it: see `Health`. */
+export const SILENCE_MARGIN_MS = 400;
 
 export class FailureDetector {
   readonly #view: View;
@@ -48,15 +50,23 @@ export class FailureDetector {
     if (node.is(NODE_PFAIL)) this.#recovered(node);
   }
 
-  judge(node: ClusterNode): void {
-    if (node.pingSentMs === 0 || !node.isWorking) return;
-    const silentSince = Math.max(node.pingSentMs, node.heardMs);
+  /** True if this node has just begun to suspect the other. */
+  judge(node: ClusterNode): boolean {
+    if (node.pingSentMs === 0 || !node.isWorking) return false;
     const { nowMs, settings } = this.#view;
-    if (nowMs - silentSince <= settings.nodeTimeoutMs) return;
+    const marginMs = node.isVoter && node.isZeroHop ? SILENCE_MARGIN_MS : 0;
+    const silentSince = Math.max(node.pingSentMs, node.heardMs + marginMs);
+    if (nowMs - silentSince <= settings.nodeTimeoutMs) return false;
     node.flags |= NODE_PFAIL;
     this.#view.host.log("notice", `Node ${node.id} does not answer`);
     this.#view.changed();
     this.#failByMajority(node);
+    return true;
+  }
+
+  /** A replica waits for its primary's answer. */
+  doubt(primary: ClusterNode): void {
+    if (this.#view.myself.isVoter) this.#busSender.ask(primary);
   }
 
   #failByMajority(node: ClusterNode): void {

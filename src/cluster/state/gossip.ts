@@ -77,6 +77,7 @@ export class Gossip {
     const isFailing = (entry.flags & (NODE_PFAIL | NODE_FAIL)) !== 0;
     this.#failures.report(node, sender, isFailing);
     if (isFailing) return;
+    if (entry.pingSent !== 0 && sender.primary === node) this.#failures.doubt(node);
     if (node.pingSentMs === 0 && this.#failures.countReports(node) === 0) {
       // A pong to another node counts as one to us, which saves pings.
       const agoMs = view.host.clock.unixMs - entry.pongReceived * 1000;

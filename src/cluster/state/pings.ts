@@ -6,6 +6,8 @@ import type { FailureDetector } from "./failure.ts";
 import type { ClusterNode } from "./node.ts";
 import type { View } from "./view.ts";
 
+/** A replica pings its primary after this long a silence, and waits as long for the answer. */
+const WATCH_MS = 200;
 /** At this interval, picks a few random nodes and pings the one with the oldest pong. */
 const RANDOM_PING_TICKS = 10;
 const RANDOM_PING_CHOICE = 5;
@@ -16,6 +18,7 @@ export class Pings {
   readonly #failures: FailureDetector;
   #ticks = 0;
   #toldOffset = 0;
+  #alertedMs = Number.NEGATIVE_INFINITY;
 
   constructor(view: View, busSender: BusSender, failures: FailureDetector) {
     this.#view = view;
@@ -30,14 +33,36 @@ export class Pings {
     if (this.#ticks % RANDOM_PING_TICKS === 0) this.#pingAtRandom();
     this.announceOffset();
     const handshakeMs = Math.max(settings.nodeTimeoutMs, CLUSTER_HANDSHAKE_MS_MIN);
+    let isSuspecting = false;
     for (const node of [...nodes.all]) {
       if (node === myself) continue;
       if (node.is(NODE_HANDSHAKE)) {
         if (nowMs - node.createdMs > handshakeMs) this.#view.remove(node);
       } else {
         this.#pingIfDue(node);
-        if (!isLate) this.#failures.judge(node);
+        if (!isLate && this.#failures.judge(node)) isSuspecting = true;
       }
+    }
+    if (isSuspecting && myself.isVoter) this.#tellVoters();
+    if (myself.primary?.isVoter && !isLate) this.#watch(myself.primary);
+  }
+
+  /** The gossip names the nodes that this one suspects, and a primary that is slow to answer. */
+  #tellVoters(): void {
+    this.#busSender.announce(this.#view.nodes.all.filter((one) => one.isVoter && one.isWorking));
+  }
+
+  /**
+   * A voter's timeout runs from its first unanswered ping, which may be half a timeout away. So only
+   * a replica watches its primary closely, and has the voters ping it when it falls silent.
+   */
+  #watch(primary: ClusterNode): void {
+    const { nowMs, settings } = this.#view;
+    if (nowMs - Math.max(primary.pingSentMs, primary.heardMs) < WATCH_MS) return;
+    if (primary.pingSentMs === 0) this.#busSender.ask(primary);
+    else if (primary.isWorking && nowMs - this.#alertedMs > settings.nodeTimeoutMs / 2) {
+      this.#alertedMs = nowMs;
+      this.#tellVoters();
     }
   }
 

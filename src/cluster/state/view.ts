@@ -59,6 +59,8 @@ export class View {
    * saved, and null once a majority has answered since. See `Recovery`.
    */
   unheardEpochMs: number | null = null;
+  /** Until when this replica may still win, if it waits for its votes for longer than usual. */
+  lateWinUntilMs = 0;
   /** While this primary outbids a replica: when a majority last knew of no winner. */
   outbidSinceMs: number | null = null;
   /** The epochs that nodes.conf is known to have. */
