@@ -52,11 +52,11 @@ test("prints the order, and repeats it", async (t) => {
   const message = [
     "The check fails: lost",
     "  1. ada starts",
-    "  2. connection 1: GET n",
+    "  2. ada: GET n → nil",
     "  3. bob starts",
-    "  4. connection 2: GET n",
-    "  5. connection 2: SET n 1",
-    "  6. connection 1: SET n 1",
+    "  4. bob: GET n → nil",
+    "  5. bob: SET n 1 → OK",
+    "  6. ada: SET n 1 → OK",
     'Repeat this run by adding the option { only: "s1 c1 s2" }',
   ].join("\n");
   await assert.rejects(server.tryRaces(actors, check, PATIENT), { message });
@@ -85,7 +85,10 @@ test("finds a race of actors that share a client", async (t) => {
   for (const redis of [a, other]) {
     const actor = () => increment(redis);
     const tried = server.tryRaces([actor, actor], () => assert.equal(store.get("n"), "2"), PATIENT);
-    await assert.rejects(tried, /connection 1: GET n; GET n/);
+    await assert.rejects(
+      tried,
+      /actor 1: GET n → nil.*actor 2: GET n → nil.*actor 1: SET.*actor 2: SET/s,
+    );
   }
   other.destroy();
 });
@@ -115,6 +118,88 @@ test("on a shared client, runs others both before and after the end of such a wa
   const check = () => logs.add(store.lrange("log", 0, -1).join(""));
   await server.tryRaces([slow, quick], check, { ...PATIENT, waitMs: 10_000 });
   for (const log of ["aabb", "abab", "abba", "baba", "bbaa"]) assert.ok(logs.has(log), log);
+});
+
+test("a check that returns false fails", async (t) => {
+  const { a, b, server, store } = await start(t);
+  const actors = [() => increment(a), () => increment(b)];
+  const tried = server.tryRaces(actors, async () => store.get("n") === "2", PATIENT);
+  await assert.rejects(tried, /The check fails: it returns false/);
+  await assert.rejects(
+    server.tryFaults(async () => (await a.incr("n")) === 1, PATIENT),
+    /the reply to INCR n is lost: it returns false/,
+  );
+});
+
+test("finds a race behind a pause that is longer than waitMs, also on a rare path", async (t) => {
+  const { a, b, server, store } = await start(t);
+  const options = { ...PATIENT, waitMs: 10 };
+  const signUp = (redis: Redis) => () => delay(40).then(() => increment(redis));
+  for (const actors of [[a, b].map(signUp), [a, a].map(signUp)])
+    await assert.rejects(
+      server.tryRaces(actors, () => store.get("n") === "2", options),
+      /actor 1: SET n 1/,
+    );
+  const late = async () => {
+    if (!(await a.exists("open"))) return null;
+    await delay(40);
+    return await a.get("n");
+  };
+  const count = () =>
+    b
+      .set("open", 1)
+      .then(() => b.incr("n"))
+      .then(() => b.incr("n"));
+  await assert.rejects(
+    server.tryRaces([late, count], ([seen]) => seen !== "1", options),
+    /actor 1: GET n → "1"/,
+  );
+});
+
+test("parts requests that wait together, but not a transaction", async (t) => {
+  const { a, b, server, store } = await start(t);
+  store.rpush("menu", "tea");
+  const run = (replace: () => unknown, options = {}) =>
+    server.tryRaces([replace, () => b.llen("menu")], ([, n]) => n === 1, {
+      ...PATIENT,
+      ...options,
+    });
+  const loose = () => Promise.all([a.del("menu"), a.rpush("menu", "tea")]);
+  await assert.rejects(run(loose), /actor 2: LLEN menu → 0.*only: "s1 c1:1"/s);
+  await assert.rejects(run(loose, { only: "s1 c1:1" }), /LLEN menu → 0/);
+  assert.equal((await run(loose, { maxInterruptions: 0 })).exhaustive, false);
+  assert.ok((await run(() => a.multi().del("menu").rpush("menu", "tea").exec())).exhaustive);
+});
+
+test("is not exhaustive where real time decides an order", async (t) => {
+  const { a, b, server } = await start(t);
+  let signal = Promise.withResolvers<void>();
+  const programs: Record<string, (() => unknown)[]> = {
+    "a pause on a shared client": [() => delay(5).then(() => a.get("k")), () => a.get("k")],
+    "a pause without end": [() => signal.promise, () => b.get("k").then(() => signal.resolve())],
+    "a timeout": [() => a.blpop("list", 50), () => b.rpush("list", 1)],
+    "a short expiry": [() => a.set("k", 1, "PX", 10), () => b.get("k")],
+  };
+  const beforeEach = () => (signal = Promise.withResolvers());
+  const options = { ...PATIENT, beforeEach, maxInterruptions: 9, waitMs: 20 };
+  for (const [name, actors] of Object.entries(programs))
+    assert.equal((await server.tryRaces(actors, () => {}, options)).exhaustive, false, name);
+});
+
+test("a report names scripts, and has the requests that outlive their actor", async (t) => {
+  const { a, server } = await start(t);
+  const sha = String(await a.script("LOAD", "-- Take the lock.\nreturn 1"));
+  const actor = async () => {
+    await a.evalsha(sha, 1, "lock");
+    await a.multi().incr("n").get("n").exec();
+    void a.eval("redis.call('get', KEYS[1]) return redis.call('del', KEYS[1])", 1, "n");
+  };
+  const { message } = await server.tryRaces({ ada: actor }, () => false).catch((error) => error);
+  assert.deepEqual(message.split("\n").slice(2, -1), [
+    "  2. ada: EVALSHA (Take the lock.) lock → 1",
+    '  3. ada: MULTI; INCR n; GET n; EXEC → [1, "1"]',
+    "  4. ada: EVAL (GET, DEL) n → 1",
+  ]);
 });
 
 test("lets the others run while an actor blocks or polls for a lock", async (t) => {
@@ -160,7 +245,10 @@ test("orders the nodes of a cluster", async (t) => {
   });
   const actors = [() => increment(redis, "a", "b"), () => increment(redis, "b", "a")];
   const check = async () => assert.notEqual(await redis.get("a"), await redis.get("b"));
-  await assert.rejects(cluster.tryRaces(actors, check, PATIENT), /check fails.*connection 2: GET/s);
+  await assert.rejects(
+    cluster.tryRaces(actors, check, PATIENT),
+    /check fails.*actor 2, connection 2: GET/s,
+  );
 });
 
 function interleavings(left: readonly number[]): number[][] {
@@ -194,28 +282,29 @@ test(
         return random.shuffled(all)[0]!;
       };
       const batch = () => Array.from({ length: random.between(1, 2) }, command);
-      const programs = [a, b].map(() => [batch(), batch()]);
+      const programs = [[batch(), batch()], [batch()]];
       const expected = new Set<string>();
-      for (const order of interleavings(programs.map(({ length }) => length))) {
+      for (const order of interleavings(programs.map((batches) => batches.flat().length))) {
         await witness.flushall();
         const replies: unknown[][] = programs.map(() => []);
-        for (const actor of order)
-          replies[actor]!.push(
-            await witness.pipeline(programs[actor]![replies[actor]!.length]).exec(),
-          );
+        for (const actor of order) {
+          const [name, ...words] = programs[actor]!.flat()[replies[actor]!.length]!;
+          replies[actor]!.push([null, await witness.call(name!, ...words)]);
+        }
         expected.add(JSON.stringify(replies));
       }
       const actors = [a, b].map((redis, actor) => async () => {
         const replies: unknown[] = [];
         for (const commands of programs[actor]!)
-          replies.push(await redis.pipeline(commands).exec());
+          replies.push(...(await redis.pipeline(commands).exec())!);
         return replies;
       });
       const found = new Set<string>();
       const check = (replies: unknown) => found.add(JSON.stringify(replies));
       const { exhaustive } = await server.tryRaces(actors, check, {
         ...PATIENT,
-        maxInterruptions: 9,
+        maxInterruptions: 99,
+        maxRuns: 10_000,
       });
       assert.deepEqual([found, exhaustive], [expected, true], seedText(seed));
     }

@@ -24,7 +24,9 @@ import type { ServerThread } from "../../server/threads/server-thread.ts";
 import type { SentCommand } from "../types.ts";
 import { isFromNode } from "./node-links.ts";
 import { OutputGate, type ServerTime } from "./output-gate.ts";
+import { headOf, queuedRequests } from "./queued-requests.ts";
 import type { Effect } from "./rule.ts";
+import { scriptName } from "./script-name.ts";
 import { details } from "./selector.ts";
 
 /** With "hold", a batch runs only once it is released. */
@@ -53,13 +55,26 @@ type Batch = {
   /** Only the first is known while the batch is held. */
   readonly commands: SentCommand[];
   phase: "held" | "running" | "losing";
+  /** The most commands that it takes. The next one waits, and begins another batch. */
+  limit: number;
+  isCut: boolean;
 };
 
-export type HeldBatch = {
-  readonly client: number;
-  /** The others join the first once the batch runs. */
+/** Both fill as the batch runs. `output` has its replies, and whatever the connection gets next. */
+export type RanBatch = {
   readonly commands: readonly SentCommand[];
-  release(): void;
+  readonly output: readonly Uint8Array[];
+};
+
+/** The requests that wait on a connection. */
+export type Queue = {
+  readonly client: number;
+  /** The first two words of each. A blocked command is not among them. */
+  readonly requests: readonly string[];
+  /** The timeout of a blocked command, which may be Infinity; 0 if there is none. */
+  readonly blockedMs: number;
+  /** Null while a command is blocked. `release` runs at most `count` requests. */
+  readonly held: { readonly first: SentCommand; release(count: number): RanBatch } | null;
 };
 
 /** A connection that a fault has closed, and that no new one has replaced. In real time. */
@@ -82,6 +97,8 @@ const WRITING_SCRIPT = /^(?:eval|evalsha|fcall)$/;
 const ABSENCES_MAX = 1000;
 /** A batch that takes more turns than this waits for the test, so it is polled less often. */
 const BATCH_TURNS = 100;
+/** How much of its output a released batch keeps. */
+const OUTPUT_BYTES_MAX = 2 ** 20;
 
 function endsHandshake({ name }: Command): boolean {
   return name !== "ping" && !HANDSHAKE.test(name);
@@ -174,6 +191,10 @@ export class ClientTap implements RequestTap {
       return PARKED;
     }
     if (line.request === null) {
+      if (line.batch !== null && line.batch.commands.length >= line.batch.limit) {
+        line.batch.isCut = true;
+        return PARKED;
+      }
       this.#events++;
       if (this.#isExempt(line, command) || !this.#orders.isWatched) return null;
       const batch = this.#batchOf(client, line);
@@ -196,7 +217,8 @@ export class ClientTap implements RequestTap {
     if (batching === "off") return [];
     if (line.batch === null) {
       this.#gateOf(client, line);
-      line.batch = { commands: [], phase: batching === "hold" ? "held" : "running" };
+      const phase = batching === "hold" ? "held" : "running";
+      line.batch = { commands: [], phase, limit: Infinity, isCut: false };
       if (batching === "follow") this.#awaitBatchEnd(client, line, 0);
     }
     return line.batch.commands;
@@ -204,7 +226,9 @@ export class ClientTap implements RequestTap {
 
   #awaitBatchEnd(client: ClientSession, line: Line, turns: number): void {
     realTime.wake(turns < BATCH_TURNS ? 0 : 1, () => {
-      if (isWorking(client) && this.#orders.batching !== "off") {
+      const { isCut } = line.batch!;
+      const goesOn = isCut ? client.output.isHolding : isWorking(client);
+      if (goesOn && this.#orders.batching !== "off") {
         this.#awaitBatchEnd(client, line, turns + 1);
         return;
       }
@@ -215,6 +239,7 @@ export class ClientTap implements RequestTap {
       this.#events++;
       line.batch = null;
       line.gate!.release();
+      if (isCut) this.#time.soon(() => client.resume());
     });
   }
 
@@ -281,8 +306,16 @@ export class ClientTap implements RequestTap {
       connectionName: fromBinary(session.name),
       isHttp: session.isHttp,
       isWrite: (command.flagBits & FLAG_WRITE) !== 0 || WRITING_SCRIPT.test(command.name),
+      script: this.#scriptOf(command, args),
     });
     return sent;
+  }
+
+  #scriptOf({ name }: Command, args: Args): (() => string) | null {
+    if (!name.startsWith("eval")) return null;
+    const { scripts } = this.#server.context.services;
+    const text = name.startsWith("evalsha") ? scripts.textOf(args.lower(1)) : args.text(1);
+    return text === null ? null : () => scriptName(fromBinary(text));
   }
 
   #clients(): [ClientSession, Line][] {
@@ -302,22 +335,42 @@ export class ClientTap implements RequestTap {
     return clients.reduce((sum, [{ totals }]) => sum + totals[0] + totals[2], this.#events);
   }
 
-  /** The batches that wait to be released, oldest connection first. */
-  held(): HeldBatch[] {
+  /** The connections with a held or blocked request, the oldest first. */
+  queues(): Queue[] {
     return this.#clients().flatMap(([client, line]) => {
-      const { batch } = line;
-      if (batch?.phase !== "held") return [];
-      const release = (): void => {
-        batch.phase = "running";
-        this.#time.soon(() => client.resume());
-        this.#awaitBatchEnd(client, line, 0);
+      const first = line.batch?.phase === "held" ? line.batch.commands[0]! : null;
+      if (first === null && !client.isBlocked) return [];
+      const release = (count: number): RanBatch => this.#release(client, line, count);
+      // A parked request is either with the parser, or still in the backlog.
+      const { backlog, hasRequest } = client.input;
+      const rest = queuedRequests(backlog).slice(first === null || hasRequest ? 0 : 1);
+      return {
+        client: client.id,
+        requests: first === null ? rest : [headOf(first), ...rest],
+        blockedMs: client.isBlocked ? client.waits.entry!.block.forMs || Infinity : 0,
+        held: first && { first, release },
       };
-      return [{ client: client.id, commands: batch.commands, release }];
     });
   }
 
-  isBlocked(id: number): boolean {
-    return this.#clients().some(([client]) => client.id === id && client.isBlocked);
+  #release(client: ClientSession, line: Line, count: number): RanBatch {
+    const batch = line.batch!;
+    const output: Uint8Array[] = [];
+    let bytes = 0;
+    line.gate!.onWrite = (chunk) => {
+      if (bytes < OUTPUT_BYTES_MAX) output.push(chunk);
+      bytes += chunk.length;
+    };
+    batch.phase = "running";
+    batch.limit = count;
+    this.#time.soon(() => client.resume());
+    this.#awaitBatchEnd(client, line, 0);
+    return { commands: batch.commands, output };
+  }
+
+  /** Whether a fault keeps some client from its replies. */
+  get holdsOutput(): boolean {
+    return this.#orders.isCutOff || this.#clients().some(([, { gate }]) => gate?.isHolding);
   }
 
   /** Rises with each change of the data. */

@@ -18,6 +18,8 @@ type Output = { endDelay: (() => void) | null; deliver(): void };
 export class OutputGate {
   /** What happens to the next write. A number delays it by so many milliseconds. */
   next: "pass" | "drop" | "close" | number = "pass";
+  /** Sees each write that is not dropped. */
+  onWrite: ((bytes: Uint8Array) => void) | null = null;
   readonly #queue: Output[] = [];
   readonly #time: ServerTime;
   readonly #isHeld: () => boolean;
@@ -49,6 +51,10 @@ export class OutputGate {
     };
   }
 
+  get isHolding(): boolean {
+    return this.#queue.length > 0;
+  }
+
   #discard(): void {
     for (const { endDelay } of this.#queue.splice(0)) endDelay?.();
   }
@@ -66,6 +72,7 @@ export class OutputGate {
     if (next === "close") this.close();
     if (next === "close" || next === "drop") return;
     this.next = "pass";
+    this.onWrite?.(bytes);
     this.#add(() => this.#link.write(bytes, 0, bytes.length), next === "pass" ? 0 : next);
   }
 

@@ -18,6 +18,8 @@ export type Details = {
   readonly connectionName: string;
   /** The requests that arrived together with it, itself included. Known only during a trial. */
   readonly batch: readonly SentCommand[];
+  /** Gives the name of its script. Null for other commands, and for an unknown hash. */
+  readonly script: (() => string) | null;
 };
 
 export const details: WeakMap<SentCommand, Details> = new WeakMap();
@@ -87,11 +89,17 @@ export class Selector {
 }
 
 const BATCH_SHOWN = 6;
+const KEYS_SHOWN = 3;
 
-/** A command on one line, for an error message. A script's keys say more than its text or hash. */
-export function showCommand({ args, command, keys }: SentCommand): string {
+/** A command on one line, for an error message. A script has its name, and its first keys. */
+export function showCommand(sent: SentCommand): string {
+  const { args, command, keys } = sent;
   const word = (text: string): string => (/^[!-~]+$/.test(text) ? text : JSON.stringify(text));
-  const [head, words] = command.startsWith("EVAL") ? [`${command} …`, keys] : [command, args];
+  const script = details.get(sent)!.script?.() ?? "unknown script";
+  const firstKeys = keys.length > KEYS_SHOWN ? [keys[0]!, "..."] : keys;
+  const [head, words] = command.startsWith("EVAL")
+    ? [`${command} (${script})`, firstKeys]
+    : [command, args];
   const line = [head, ...words.slice(0, 20).map((arg) => word(arg.slice(0, 100)))].join(" ");
   return line.length > 100 ? `${line.slice(0, 100)}…` : line;
 }

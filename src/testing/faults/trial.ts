@@ -35,6 +35,11 @@ export function failureOf(text: string, { cause }: Failure, advice = ""): Error 
   return new Error(`${text}: ${reason}${advice}`, { cause });
 }
 
+/** Calls a check or a body, which may also fail by returning false. */
+export async function verdictOf(judge: () => unknown): Promise<void> {
+  if ((await judge()) === false) throw new Error("it returns false");
+}
+
 export function checkCount(name: string, count: number, least: number): void {
   if (!Number.isInteger(count) || count < least)
     throw new RangeError(`${name} is a whole number from ${least}`);

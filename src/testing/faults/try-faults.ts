@@ -14,7 +14,7 @@ import {
   showBatch,
   showCommand,
 } from "./selector.ts";
-import { checkCount, type Failure, failureOf, type Subject, Trial } from "./trial.ts";
+import { checkCount, type Failure, failureOf, type Subject, Trial, verdictOf } from "./trial.ts";
 
 type Body = (run: FaultRun) => unknown;
 
@@ -175,5 +175,6 @@ export async function tryFaults(
   checkCount("maxRuns", options.maxRuns ?? RUNS_MAX, 1);
   const selector = new Selector(options);
   const trial = new Trial(subject, "tryFaults", options.timeoutMs ?? TIMEOUT_MS);
-  return await trial.conduct(() => tryAll(trial, body, selector, options));
+  const judged: Body = (run) => verdictOf(() => body(run));
+  return await trial.conduct(() => tryAll(trial, judged, selector, options));
 }

@@ -1,148 +1,141 @@
 /**
- * One run of `tryRaces`. The server holds every batch, and the race takes one step at a time: it
- * starts an actor, releases a connection's batch, or lets a key expire.
+ * One run of `tryRaces`. The server holds every request, and the race takes one step at a time: it
+ * starts an actor, runs requests of one connection, lets a key expire, or waits for an actor.
  *
- * An actor continues with the batches that follow from its last step. Any other choice interrupts
- * it. Actors may share connections, so the race never asks which actor has sent a batch.
- *
- * An actor that awaits something else is waited for, so that its next batch is among the choices.
- * On a shared connection, that would always put its request ahead of later ones. There the wait is
- * a step of its own, which an order may put off.
+ * An actor continues with the requests that follow from its last step. Any other choice interrupts
+ * it, and so does parting the requests that wait together on a connection.
  */
 import { realTime } from "../../env/real-time.ts";
-import type { HeldBatch } from "../faults/client-tap.ts";
 import { quiet, tapsOf } from "../faults/idle.ts";
-import { fits, nameOf, type Pattern, showBatch } from "../faults/selector.ts";
+import type { Pattern } from "../faults/selector.ts";
 import type { Trial } from "../faults/trial.ts";
-import type { Runner } from "../runner.ts";
-import type { SentCommand } from "../types.ts";
+import { Actor, type Habits, senderOf } from "./actor.ts";
+import { Connection } from "./connection.ts";
+import { Expiries, timeToLive, type UsedKey } from "./expiries.ts";
+import { caseOf, type Facts } from "./next-move.ts";
+import type { Pauses } from "./pauses.ts";
+import { linesOf } from "./story.ts";
 
-/** What the runs of one call have in common. */
+/** What the runs of one call have in common. The last three come from the first run. */
 export type Plan = {
   readonly actors: readonly (readonly [name: string, act: () => unknown])[];
   readonly expire: Pattern | null;
-  readonly waitMs: number;
-  /** The keys that are known before the run has used them. */
+  readonly pauses: Pauses;
   readonly keys: readonly UsedKey[];
+  readonly habits: readonly Habits[];
   /** Whether several actors use one connection. */
   readonly isShared: boolean;
-  /** The longest that an actor has been seen to wait for something other than the server. */
-  pauseMs: number;
 };
 
-export type UsedKey = { readonly runner: Runner; readonly db: number; readonly key: string };
-
-/** "s1" starts the first actor, "c1" is the first connection to appear, "x1" the first key. */
-export type Option = { readonly label: string; readonly interruptions: number };
+/**
+ * "s1" starts the first actor, "x1" expires the first key, and "w" waits. "c1" runs the requests
+ * of the first connection to appear, and "c1:2" only the first two of them.
+ */
+export type Option = {
+  readonly label: string;
+  readonly interruptions: number;
+  readonly parts?: boolean;
+};
 export type Choice = { readonly taken: Option; readonly options: readonly Option[] };
 
-/** A batch's commands are known only after it has run, so its line of the story is a function. */
-type Step = Option & { readonly isIdle?: true; take(): (() => string) | null };
+type Step = Option & { readonly isIdle?: boolean; take(): void };
 
-type Connection = {
-  readonly label: string;
-  readonly runner: Runner;
-  readonly client: number;
-  held: HeldBatch | null;
-  /** The number of steps before its held batch appeared, and before its last batch ran. */
-  heldAt: number;
-  ranAt: number;
-  /** The number of unstarted actors at each of its batches. */
-  readonly usedAt: Set<number>;
-  /** How often each request has begun a batch: in the run, and since the data last changed. */
-  readonly sent: Map<string, { times: number; inVain: number; changes: number }>;
-};
-
-/** A client that repeats a request this often is polling. The others must run, or it never ends. */
-const IN_VAIN_MAX = 2;
-const TIMES_MAX = 25;
 /** Handshakes are not held, so they alone can keep the clients from being quiet. */
 const NOISE_MS = 250;
+/** Requests that outlive their actors get so many steps. They may be those of an endless loop. */
+const LATE_STEPS_MAX = 50;
 const WAIT = "w";
-
-function signatureOf(sent: SentCommand): string {
-  return JSON.stringify([nameOf(sent), sent.keys]);
-}
-
-/** Negative without an expiry. */
-function timeToLive({ db, key, runner }: UsedKey): number {
-  try {
-    return Number(runner.storeOf(db)!.call("PTTL", key));
-  } catch {
-    // The key is another node's, or this one is down.
-    return -1;
-  }
-}
-
-/** `continues` means that no other step follows from the last one. */
-function withWait(steps: readonly Step[], continues: boolean): Step[] {
-  const wait: Step = {
-    label: WAIT,
-    isIdle: true,
-    interruptions: continues ? 0 : 1,
-    take: () => null,
-  };
-  if (!continues) return [...steps, wait];
-  return [wait, ...steps.map((step) => ({ ...step, interruptions: 1 }))];
-}
 
 export class Race {
   readonly choices: Choice[] = [];
-  readonly keys: UsedKey[];
   /** False once a step of the wanted order was not available. */
   followsOrder = true;
+  /** True once the race has gone on without an actor whose pause had outlasted its limit. */
+  hasOverdue = false;
   readonly #trial: Trial;
   readonly #plan: Plan;
-  readonly #story: (() => string)[] = [];
+  readonly #actors: readonly Actor[];
+  readonly #expiries: Expiries;
   readonly #connections: Connection[] = [];
-  readonly #unstarted: Set<number>;
   readonly #outcomes: Promise<unknown>[] = [];
-  #running = 0;
-  /** Running actors that have sent nothing for `waitMs`, and are not waited for again. */
-  #absent = 0;
+  /** A step's commands and replies are known only after it, so its lines come from a function. */
+  readonly #story: (() => string[])[] = [];
+  /** The last step, until the race has seen what follows from it. */
+  #fresh: { readonly prompted: readonly Actor[]; note?(): void } | null = null;
+  #wait: Facts["wait"] = "none";
+  #hasYieldedToTime = false;
   #isStopped = false;
 
   constructor(trial: Trial, plan: Plan) {
     this.#trial = trial;
     this.#plan = plan;
-    this.keys = [...plan.keys];
-    this.#unstarted = new Set(plan.actors.keys());
+    this.#actors = plan.actors.map(([name], at) => new Actor(name, plan.pauses, plan.habits[at]));
+    this.#expiries = new Expiries(plan.expire, plan.keys);
   }
 
   /** A line for each step so far. */
   get story(): string[] {
-    return this.#story.map((line) => line());
-  }
-
-  /** Tells only after a run in which the actors have come one after another. */
-  get isShared(): boolean {
-    return this.#connections.some(({ usedAt }) => usedAt.size > 1);
+    return this.#story.flatMap((lines) => lines());
   }
 
   get hasCommands(): boolean {
     return this.#connections.length > 0;
   }
 
+  /** The plan for later runs. It needs a run in which the actors have come one after another. */
+  get learned(): Plan {
+    const habits = this.#actors.map((actor) => actor.habits);
+    const isShared = this.#actors.some((actor) => this.#shares(actor));
+    return { ...this.#plan, habits, isShared, keys: this.#expiries.keys };
+  }
+
+  /** Whether other timing could have given an order that is not among the choices. */
+  get dependsOnTime(): boolean {
+    const isLoose = (actor: Actor): boolean =>
+      actor.hasPaused && (actor.habits.connections.size > 1 || this.#shares(actor));
+    const mayExpire = this.#expiries.shortestMs <= this.#plan.pauses.totalMs;
+    return this.#hasYieldedToTime || mayExpire || this.#actors.some(isLoose);
+  }
+
+  #shares(actor: Actor): boolean {
+    const { connections } = actor.habits;
+    return this.#actors.some(
+      (other) => other !== actor && !connections.isDisjointFrom(other.habits.connections),
+    );
+  }
+
   /**
    * Takes the steps of `order`, and then interrupts no more. Resolves with the actors' results.
-   * `progressed` is called at each step other than a wait or a poll.
+   * `progressed` is called while there is a step other than a wait or a poll.
    */
   async run(order: readonly string[], progressed: () => void): Promise<unknown[]> {
     this.#trial.batching = "hold";
-    while (!this.#isStopped && this.#running + this.#unstarted.size > 0) {
+    for (let late = 0; !this.#isStopped;) {
       const wanted = this.followsOrder ? order[this.choices.length] : undefined;
-      const steps = await this.#awaitSteps(wanted);
+      const steps = await this.#awaitSteps(wanted, progressed);
       if (this.#isStopped || this.#trial.isOver || steps.length === 0) break;
+      if (this.#actors.every(({ phase }) => phase === "ended") && ++late > LATE_STEPS_MAX) {
+        this.#hasYieldedToTime = true;
+        break;
+      }
       const step = steps.find(({ label }) => label === wanted) ?? steps[0]!;
       if (wanted !== undefined && wanted !== step.label) this.followsOrder = false;
-      this.choices.push({ taken: step, options: steps });
-      if (!step.isIdle) progressed();
-      const line = step.take();
-      if (line !== null) this.#story.push(line);
+      this.#take(step, steps);
     }
     if (this.choices.length < order.length) this.followsOrder = false;
     this.stop();
     return await Promise.all(this.#outcomes);
+  }
+
+  #take(step: Step, options: readonly Step[]): void {
+    const timesOut = ({ queue }: Connection): boolean =>
+      queue !== null && queue.blockedMs > 0 && queue.blockedMs < Infinity;
+    if (this.#actors.some(({ isPaused }) => isPaused) || this.#connections.some(timesOut))
+      this.#hasYieldedToTime = true;
+    for (const actor of this.#actors) if (actor.passOver()) this.hasOverdue = true;
+    this.choices.push({ taken: step, options });
+    this.#wait = "none";
+    step.take();
   }
 
   /** Lets all requests run as they come. */
@@ -151,7 +144,7 @@ export class Race {
     this.#isStopped = true;
     this.#trial.batching = "follow";
     for (const { tap } of this.#trial.traffics)
-      for (const held of tap?.held() ?? []) held.release();
+      for (const { held } of tap?.queues() ?? []) held?.release(Infinity);
   }
 
   /** Resolves when the actors that have started have ended. */
@@ -159,153 +152,162 @@ export class Race {
     return Promise.allSettled(this.#outcomes);
   }
 
-  /**
-   * Waits until each running actor has a batch held or is blocked. One without may be waiting for a
-   * timer or a database, or may share a held connection. Only the clock tells these apart.
-   */
-  async #awaitSteps(wanted: string | undefined): Promise<Step[]> {
-    const plan = this.#plan;
-    const beganMs = realTime.nowMs();
-    for (let before = 0; ; await realTime.sleep(1)) {
+  async #awaitSteps(wanted: string | undefined, progressed: () => void): Promise<Step[]> {
+    const { isShared, pauses } = this.#plan;
+    const endMs = realTime.nowMs() + pauses.limitMs;
+    for (; ; await realTime.sleep(1)) {
       await quiet(this.#trial.subject.runners, 0, NOISE_MS);
       if (this.#isStopped) return [];
+      this.#look();
       const steps = this.#steps();
-      const held = this.#connections.filter((each) => each.held !== null).length;
-      const missing = Math.max(0, this.#running - held - this.#blocked());
-      const waitedMs = realTime.nowMs() - beganMs;
-      if (missing < before && waitedMs < plan.waitMs)
-        plan.pauseMs = Math.max(plan.pauseMs, waitedMs);
-      before = missing;
-      this.#absent = Math.min(this.#absent, missing);
-      if (steps.length === 0) {
-        if (this.#running === 0) return steps;
-        continue;
-      }
-      const isExpected = wanted !== undefined && !steps.some(({ label }) => label === wanted);
-      const awayMs = missing <= this.#absent ? 0 : held === 0 ? plan.waitMs : 2 * plan.pauseMs;
-      const mayPutOff = plan.isShared && this.choices.at(-1)?.taken.label !== WAIT;
-      if (mayPutOff && (wanted === WAIT || (awayMs > 0 && !isExpected)))
-        return withWait(steps, held === 0);
-      if (waitedMs < Math.min(isExpected ? plan.waitMs : awayMs, plan.waitMs)) continue;
-      if (held === 0) this.#absent = missing;
-      return steps;
+      if (steps.some(({ isIdle }) => !isIdle)) progressed();
+      const isOffered =
+        wanted === undefined || wanted === WAIT || steps.some(({ label }) => label === wanted);
+      const states = this.#actors.map(({ pause }) => pause);
+      const { move } = caseOf({
+        hasSteps: steps.length > 0,
+        hasRunningActors: this.#actors.some(({ phase }) => phase === "running"),
+        isShared,
+        pause: (["ending", "lasting"] as const).find((one) => states.includes(one)) ?? "none",
+        wait: this.#wait,
+        expectsStep: !isOffered && realTime.nowMs() < endMs,
+      });
+      if (move === "end") return [];
+      if (move === "wait") continue;
+      // A short pause may have ended before the race has seen it.
+      return move === "step or wait" || wanted === WAIT ? this.#withWait(steps) : steps;
     }
   }
 
-  #blocked(): number {
-    return this.#connections.filter(({ client, runner }) => runner.traffic!.tap?.isBlocked(client))
-      .length;
-  }
-
-  #changes(): number {
-    return tapsOf(this.#trial.subject.runners).reduce((sum, tap) => sum + tap.changes, 0);
-  }
-
-  #noteHeldBatches(): void {
-    for (const runner of this.#trial.subject.runners) {
-      const batches = runner.traffic!.tap?.held() ?? [];
-      const own = this.#connections.filter((each) => each.runner === runner);
-      for (const { client } of batches) {
-        if (own.some((each) => each.client === client)) continue;
-        const label = `c${this.#connections.length + 1}`;
-        own.push({
-          label,
-          runner,
-          client,
-          held: null,
-          heldAt: 0,
-          ranAt: -1,
-          usedAt: new Set(),
-          sent: new Map(),
-        });
-        this.#connections.push(own.at(-1)!);
+  /** Finds the new requests and their senders, and the actors whose pause has begun or ended. */
+  #look(): void {
+    const fresh = this.#fresh;
+    this.#fresh = null;
+    fresh?.note?.();
+    const arrivals = this.#followQueues();
+    const waiting = this.#connections.flatMap((connection) => connection.waiting);
+    for (const actor of this.#actors)
+      actor.waiting = waiting.filter((sender) => sender === actor).length;
+    for (const [connection, requests] of arrivals)
+      for (const request of requests) {
+        const sender = senderOf(this.#actors, fresh?.prompted ?? [], connection.id, request);
+        if (fresh === null && !sender?.isPaused) this.#hasYieldedToTime = true;
+        sender?.sends(connection.id, request);
+        connection.senders.push(sender);
       }
-      for (const connection of own) {
-        this.#noteKeys(connection);
-        if (connection.held === null) connection.heldAt = this.choices.length;
-        connection.held = batches.find(({ client }) => client === connection.client) ?? null;
-        this.#noteKeys(connection);
-      }
-    }
+    for (const actor of this.#actors)
+      if (actor.followPause(fresh !== null) && this.#wait === "open") this.#wait = "met";
   }
 
-  #noteKeys({ held, runner }: Connection): void {
-    const { expire } = this.#plan;
-    if (expire === null) return;
-    for (const { db, keys } of held?.commands ?? [])
-      for (const key of keys.filter((each) => fits(each, expire))) {
-        const isSame = (used: UsedKey): boolean =>
-          used.key === key && used.db === db && used.runner === runner;
-        if (!this.keys.some(isSame)) this.keys.push({ runner, db, key });
-      }
+  #followQueues(): [Connection, readonly string[]][] {
+    return this.#trial.subject.runners.flatMap((runner) => {
+      const queues = runner.traffic!.tap?.queues() ?? [];
+      const own = (): Connection[] => this.#connections.filter((each) => each.runner === runner);
+      for (const { client, held } of queues)
+        if (held !== null && !own().some((each) => each.client === client))
+          this.#connections.push(new Connection(this.#connections.length + 1, runner, client));
+      return own().map((connection): [Connection, readonly string[]] => {
+        const queue = queues.find(({ client }) => client === connection.client) ?? null;
+        if (queue?.held && !connection.isHeld) this.#expiries.note(runner, [queue.held.first]);
+        return [connection, connection.follow(queue, this.choices.length)];
+      });
+    });
   }
 
-  /** The steps that can come next. The first interrupts no actor. */
+  /** The steps that can come next, except a wait. The first interrupts no actor. */
   #steps(): Step[] {
-    this.#noteHeldBatches();
-    const changes = this.#changes();
-    const isPolling = ({ held, sent }: Connection): boolean => {
-      const count = sent.get(signatureOf(held!.commands[0]!));
-      if (count === undefined) return false;
-      return count.times >= TIMES_MAX || (count.changes === changes && count.inVain >= IN_VAIN_MAX);
-    };
-    const ready = this.#connections.filter(({ held }) => held !== null);
-    ready.sort((a, b) => a.ranAt - b.ranAt);
-    const working = ready.filter((each) => !isPolling(each));
-    const follows = ({ heldAt, ranAt }: Connection): boolean =>
-      heldAt === this.choices.length || ranAt === this.choices.length - 1;
-    const toSwitch = working.some(follows) ? 1 : 0;
+    const changes = tapsOf(this.#trial.subject.runners).reduce((sum, tap) => sum + tap.changes, 0);
+    const now = this.choices.length;
+    const unstarted = this.#actors.filter(({ phase }) => phase === "unstarted");
+    let ready = this.#connections.filter(({ isHeld }) => isHeld).sort((a, b) => a.ranAt - b.ranAt);
+    const expiries = ready.length > 0 ? this.#expirySteps() : [];
+    const hasRivals = ready.length + unstarted.length + expiries.length > 1;
+    const isParted = ({ parted, ranAt }: Connection): boolean => parted > 0 && ranAt === now - 1;
+    // Going on with the same requests would undo the parting.
+    if (ready.length + unstarted.length > 1)
+      ready = ready.filter((each) => !isParted(each) || each.senders.length > each.parted);
+    const polling = ready.filter((each) => each.isPolling(changes));
+    const working = ready.filter((each) => !polling.includes(each));
+    const follows = ({ heldAt, ranAt }: Connection): boolean => heldAt === now || ranAt === now - 1;
+    // The parting has been the interruption.
+    const hasParted = this.#connections.some(isParted);
+    const toSwitch = working.some(follows) && !hasParted ? 1 : 0;
+    const mayPart = hasRivals || this.#actors.filter(({ phase }) => phase === "running").length > 1;
     const steps = [
-      ...working.map((each) => this.#batchStep(each, follows(each) ? 0 : toSwitch, changes)),
-      ...[...this.#unstarted].map((index) => this.#startStep(index, toSwitch)),
+      ...working.flatMap((each) =>
+        this.#requestSteps(each, follows(each) ? 0 : toSwitch, changes, mayPart),
+      ),
+      ...unstarted.map((actor) => this.#startStep(actor, toSwitch)),
     ];
-    for (const each of ready.filter(isPolling))
-      steps.push({ ...this.#batchStep(each, steps.length === 0 ? 0 : 1, changes), isIdle: true });
-    if (ready.length > 0) steps.push(...this.#expirySteps());
+    for (const each of polling) {
+      const polls = this.#requestSteps(each, steps.length === 0 ? 0 : 1, changes, mayPart);
+      steps.push(...polls.map((step) => ({ ...step, isIdle: true })));
+    }
+    steps.push(...expiries.map((step) => ({ ...step, interruptions: hasParted ? 0 : 1 })));
     return steps.sort((a, b) => a.interruptions - b.interruptions);
   }
 
-  #startStep(index: number, interruptions: number): Step {
-    const [name, act] = this.#plan.actors[index]!;
-    const take = (): (() => string) => {
-      this.#unstarted.delete(index);
-      this.#running++;
-      const outcome = (async () => act())();
+  /** Waiting interrupts no actor if no request is held, or if the last step was a wait too. */
+  #withWait(steps: readonly Step[]): Step[] {
+    const isHeld = this.#connections.some((each) => each.isHeld);
+    const last = this.choices.at(-1)?.taken;
+    const wait: Step = {
+      label: WAIT,
+      interruptions: isHeld && last?.label !== WAIT && !last?.parts ? 1 : 0,
+      take: () => (this.#wait = "open"),
+    };
+    if (isHeld) return [...steps, wait];
+    return [wait, ...steps.map((step) => ({ ...step, interruptions: 1 }))];
+  }
+
+  #startStep(actor: Actor, interruptions: number): Step {
+    const index = this.#actors.indexOf(actor);
+    const take = (): void => {
+      actor.phase = "running";
+      this.#fresh = { prompted: [actor] };
+      this.#story.push(() => [`${actor.name} starts`]);
+      const outcome = (async () => this.#plan.actors[index]![1]())();
       this.#outcomes[index] = outcome;
       outcome.then(
-        () => this.#running--,
+        () => (actor.phase = "ended"),
         () => this.stop(),
       );
-      return () => `${name} starts`;
     };
     return { label: `s${index + 1}`, interruptions, take };
   }
 
-  #batchStep(connection: Connection, interruptions: number, changes: number): Step {
-    const { label, sent } = connection;
-    const { commands, release } = connection.held!;
-    const take = (): (() => string) => {
-      const signature = signatureOf(commands[0]!);
-      const count = sent.get(signature);
-      const inVain = count?.changes === changes ? count.inVain + 1 : 1;
-      sent.set(signature, { times: (count?.times ?? 0) + 1, inVain, changes });
-      connection.usedAt.add(this.#unstarted.size);
-      connection.ranAt = this.choices.length - 1;
-      release();
-      return () => `connection ${label.slice(1)}: ${showBatch(commands)}`;
+  #requestSteps(connection: Connection, cost: number, changes: number, mayPart: boolean): Step[] {
+    const { number, runner } = connection;
+    const run = (count: number) => (): void => {
+      const { batch, senders } = connection.release(count, changes, this.choices.length - 1);
+      this.#fresh = {
+        prompted: [...new Set(senders)].filter((sender) => sender !== null),
+        note: () => this.#expiries.note(runner, batch.commands),
+      };
+      this.#story.push(() => linesOf(batch, senders, number));
     };
-    return { label, interruptions, take };
+    const parts = (mayPart ? connection.cuts() : []).map((count) => {
+      return {
+        label: `c${number}:${count}`,
+        interruptions: cost + 1,
+        parts: true,
+        take: run(count),
+      };
+    });
+    const take = run(connection.senders.length);
+    return [{ label: `c${number}`, interruptions: cost, take }, ...parts];
   }
 
   /** The clock moves, so a key never outlives one that has more time left. */
-  #expirySteps(): Step[] {
-    return this.keys.flatMap((used, index) => {
+  #expirySteps(): Omit<Step, "interruptions">[] {
+    return this.#expiries.keys.flatMap((used, index) => {
       const leftMs = timeToLive(used);
-      const take = (): (() => string) => {
+      const take = (): void => {
         this.#trial.subject.site.wall.advancedMs += leftMs + 1;
-        return () => `the key ${JSON.stringify(used.key)} expires`;
+        this.#fresh = { prompted: [] };
+        this.#story.push(() => [`the key ${JSON.stringify(used.key)} expires`]);
       };
-      return leftMs < 0 ? [] : [{ label: `x${index + 1}`, interruptions: 1, take }];
+      return leftMs < 0 ? [] : [{ label: `x${index + 1}`, take }];
     });
   }
 }

@@ -1,12 +1,14 @@
 /**
  * `tryRaces()`: searches the orders of the actors' steps, with the fewest interruptions first.
+ * Those that part requests come after all others, since a long pipeline has very many of them.
  * An order is known by its steps up to the last that differs from the race's own choice.
  */
 import { warnApplication } from "../../env/log.ts";
 import { checkMs, TIMEOUT_MS } from "../faults/idle.ts";
 import { checkFields, checkPattern } from "../faults/selector.ts";
-import { checkCount, failureOf, type Subject, Trial } from "../faults/trial.ts";
+import { checkCount, failureOf, type Subject, Trial, verdictOf } from "../faults/trial.ts";
 import type { Actors, TriedRaces, TryRacesOptions } from "../types.ts";
+import { Pauses } from "./pauses.ts";
 import { type Choice, type Plan, Race } from "./race.ts";
 
 type Check = (results: never) => unknown;
@@ -26,12 +28,15 @@ const RUNS_MAX = 200;
 const WAIT_MS = 100;
 const STEPS_SHOWN = 100;
 
+type Order = { readonly labels: readonly string[]; readonly interruptions: number };
+
 /** The orders that are known and not yet tried. */
 class Frontier {
   /** False once an order has more interruptions than are allowed. */
   hasAll = true;
-  /** By their number of interruptions. */
-  readonly orders: string[][][] = [[[]]];
+  /** Each by the number of interruptions. */
+  readonly #whole: Order[][] = [[{ labels: [], interruptions: 0 }]];
+  readonly #parted: Order[][] = [];
   readonly #known = new Set<string>();
   readonly #interruptionsMax: number;
 
@@ -39,30 +44,35 @@ class Frontier {
     this.#interruptionsMax = interruptionsMax;
   }
 
-  /** The fewest interruptions of an order that is left, or -1. */
-  get level(): number {
-    return this.orders.findIndex((orders) => orders.length > 0);
+  get left(): Order[] {
+    return [...this.#whole, ...this.#parted].flat();
+  }
+
+  take(): Order | undefined {
+    return [...this.#whole, ...this.#parted].find((orders) => orders.length > 0)?.shift();
   }
 
   /** Adds the steps that a run could have taken instead. */
   addAlternatives(choices: readonly Choice[]): void {
     const before: string[] = [];
-    let used = 0;
+    let [used, hasParted] = [0, false];
     for (const { options, taken } of choices) {
-      for (const { interruptions, label } of options) {
-        const level = used + interruptions;
-        if (level > this.#interruptionsMax) {
+      for (const option of options) {
+        const interruptions = used + option.interruptions;
+        if (interruptions > this.#interruptionsMax) {
           this.hasAll = false;
           continue;
         }
-        const order = [...before, label];
-        const isNew = !this.#known.has(order.join()) && label !== taken.label;
-        this.#known.add(order.join());
-        while (this.orders.length <= level) this.orders.push([]);
-        if (isNew) this.orders[level]!.push(order);
+        const labels = [...before, option.label];
+        const isNew = !this.#known.has(labels.join()) && option !== taken;
+        this.#known.add(labels.join());
+        const levels = hasParted || option.parts ? this.#parted : this.#whole;
+        while (levels.length <= interruptions) levels.push([]);
+        if (isNew) levels[interruptions]!.push({ labels, interruptions });
       }
       before.push(taken.label);
       used += taken.interruptions;
+      hasParted ||= taken.parts === true;
     }
   }
 }
@@ -70,27 +80,33 @@ class Frontier {
 async function search(run: RunRace, plan: Plan, options: TryRacesOptions): Promise<TriedRaces> {
   const { maxInterruptions = INTERRUPTIONS_MAX, maxRuns = RUNS_MAX } = options;
   const frontier = new Frontier(maxInterruptions);
-  /** The interruptions of each order that is left out. */
-  const missed: number[] = [];
-  let runs = 0;
-  for (; runs < maxRuns && frontier.level >= 0; runs++) {
-    const { level } = frontier;
-    const race = await run(plan, frontier.orders[level]!.shift()!);
+  const unrepeated: Order[] = [];
+  let [runs, dependsOnTime] = [0, false];
+  for (; runs < maxRuns; runs++) {
+    const order = frontier.take();
+    if (order === undefined) break;
+    const race = await run(plan, order.labels);
     if (!race.hasCommands && runs === 0)
       throw new Error("The actors send no command to this server when they run a second time");
-    if (!race.followsOrder) missed.push(level);
+    if (!race.followsOrder) unrepeated.push(order);
+    dependsOnTime ||= race.dependsOnTime;
     frontier.addAlternatives(race.choices);
   }
-  const unrepeated = missed.length;
-  for (const [level, orders] of frontier.orders.entries())
-    for (const _ of orders) missed.push(level);
-  const leftOut = missed.length;
-  if (leftOut > 0) {
-    const why = `${leftOut - unrepeated} are beyond maxRuns, and ${unrepeated} did not repeat`;
+  const { hasAll, left } = frontier;
+  const missed = [...unrepeated, ...left];
+  if (missed.length > 0) {
+    const why = `${left.length} are beyond maxRuns, and ${unrepeated.length} did not repeat`;
     warnApplication(`tryRaces() has left out orders after ${runs} runs: ${why}`);
   }
-  const interruptions = missed.reduce((most, level) => Math.min(most, level - 1), maxInterruptions);
-  return { runs, interruptions, leftOut, exhaustive: leftOut === 0 && frontier.hasAll };
+  return {
+    runs,
+    interruptions: missed.reduce(
+      (most, one) => Math.min(most, one.interruptions - 1),
+      maxInterruptions,
+    ),
+    leftOut: missed.length,
+    exhaustive: missed.length === 0 && hasAll && !dependsOnTime,
+  };
 }
 
 function reportOf({ choices, story }: Race): string {
@@ -120,7 +136,7 @@ async function runRace(
   if (failed?.hangs === false) await trial.attempt(() => race.ended());
   await trial.settle(0);
   if (failed !== null) throw failureOf("An actor fails", failed, reportOf(race));
-  const refuted = await trial.attempt(() => check(results));
+  const refuted = await trial.attempt(() => verdictOf(() => check(results)));
   if (refuted !== null) throw failureOf("The check fails", refuted, reportOf(race));
   await trial.settle(0);
   return race;
@@ -136,15 +152,15 @@ function planOf(actors: Actors, options: TryRacesOptions): Plan {
   checkMs({ waitMs });
   const pattern = expire === false ? null : expire === true ? "*" : expire;
   checkPattern("expire", pattern ?? undefined);
-  if (only !== undefined && !/^[scx]\d+( [scx]\d+| w)*$/.test(only))
+  if (only !== undefined && !/^[scx]\d+( [sx]\d+| c\d+(:\d+)?| w)*$/.test(only))
     throw new TypeError('only is an order that a failure has printed, as in "s1 c1 s2"');
   return {
     actors: named.map(([name, act], at) => [Array.isArray(actors) ? `actor ${at + 1}` : name, act]),
     expire: pattern,
-    waitMs,
+    pauses: new Pauses(waitMs),
     keys: [],
+    habits: [],
     isShared: false,
-    pauseMs: 0,
   };
 }
 
@@ -165,15 +181,18 @@ export async function tryRaces(
       ? sandbox.Array.from(results)
       : sandbox.Object.fromEntries(first.actors.map(([name], at) => [name, results[at]]));
   const checkAll = (results: unknown[]): unknown => check(shaped(results) as never);
-  const run: RunRace = (plan, order) =>
-    runRace(trial, new Race(trial, plan), order, checkAll, options.beforeEach);
+  const run: RunRace = async (plan, order) => {
+    for (;;) {
+      const { limitMs } = plan.pauses;
+      const race = await runRace(trial, new Race(trial, plan), order, checkAll, options.beforeEach);
+      // The run has gone on without an actor whose pause a repeat will wait out.
+      if (!race.hasOverdue || plan.pauses.limitMs === limitMs) return race;
+    }
+  };
   return await trial.conduct(async () => {
-    // The first run also connects clients and loads scripts, so its steps and pauses are untypical.
-    const { isShared, keys } = await run(first, []);
-    const plan = { ...first, isShared, keys, pauseMs: 0 };
+    // The first run also connects clients and loads scripts, so its steps are untypical.
+    const plan = (await run(first, [])).learned;
     if (options.only === undefined) return await search(run, plan, options);
-    // This run measures the actors' pauses, as the first of a search does.
-    await run(plan, []);
     const { followsOrder } = await run(plan, options.only.split(" "));
     if (!followsOrder) throw new Error(`The actors cannot take the order "${options.only}"`);
     return { runs: 1, interruptions: -1, leftOut: 0, exhaustive: false };
