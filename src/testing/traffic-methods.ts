@@ -14,6 +14,7 @@ import type {
   FaultRun,
   IdleOptions,
   JobQueue,
+  RanQueues,
   Recording,
   RecordOptions,
   ResultsOf,
@@ -63,7 +64,10 @@ export abstract class TrafficMethods implements TrafficControl {
     return tryRaces(this.#subject, actors, check, options);
   }
 
-  runQueues(queues: JobQueue | readonly JobQueue[], options: RunQueuesOptions = {}): Promise<void> {
+  runQueues(
+    queues: JobQueue | readonly JobQueue[],
+    options: RunQueuesOptions = {},
+  ): Promise<RanQueues> {
     return runQueues(this.#subject, queues, options);
   }
 }

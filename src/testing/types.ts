@@ -231,7 +231,7 @@ export interface TryRacesOptions {
   readonly maxInterruptions?: number | undefined;
   /** 200 by default. */
   readonly maxRuns?: number | undefined;
-  /** How long a step waits for an actor that awaits something else; 100 by default. */
+  /** The least time that a step waits for an actor that awaits something else; 100 by default. */
   readonly waitMs?: number | undefined;
   /** A run hangs if its actors only wait or poll for so long; 3,000 by default. */
   readonly timeoutMs?: number | undefined;
@@ -245,7 +245,7 @@ export interface TriedRaces {
   readonly interruptions: number;
   /** Known orders within `maxInterruptions` that were beyond `maxRuns`, or did not repeat. */
   readonly leftOut: number;
-  /** There is no other order, with any number of interruptions. */
+  /** There is no other order, with any number of interruptions, and real time has decided none. */
   readonly exhaustive: boolean;
 }
 
@@ -256,19 +256,47 @@ export interface JobQueue {
   isPaused(): Promise<boolean>;
   getWorkers(): Promise<readonly unknown[]>;
   getJobSchedulers(): Promise<
-    readonly { key: string; limit?: number | undefined; endDate?: number | undefined }[]
+    readonly {
+      key: string;
+      next?: number | null | undefined;
+      limit?: number | undefined;
+      endDate?: number | undefined;
+    }[]
   >;
 }
 
 export interface RunQueuesOptions {
   /** Lets exactly so much time pass. Without it, time passes until no job is left. */
   readonly forMs?: number | undefined;
-  /** BullMQ's workers. Those under a rate limit are woken when it ends. */
+  /** BullMQ's workers. They are woken when a rate limit ends, and recover stalled jobs. */
   readonly workers?: readonly object[] | undefined;
   /** Sets the fake `Date`. Not needed with the fake timers of Jest, Vitest or Sinon. */
   readonly setTime?: ((unixMs: number) => void) | undefined;
   /** The call rejects if no job starts or ends in so much real time; 3,000 by default. */
   readonly timeoutMs?: number | undefined;
+}
+
+export interface FinishedJob {
+  readonly queueName: string;
+  readonly id: string;
+  readonly name: string;
+  /** In Unix milliseconds. */
+  readonly finishedOn: number;
+}
+
+export interface CompletedJob extends FinishedJob {
+  readonly returnvalue: unknown;
+}
+
+export interface FailedJob extends FinishedJob {
+  readonly failedReason: string;
+}
+
+/** The jobs that have ended since the last `runQueues` for their queue, the earliest first. */
+export interface RanQueues {
+  readonly completed: CompletedJob[];
+  /** Those whose last attempt has failed. */
+  readonly failed: FailedJob[];
 }
 
 /** Watches and disturbs the clients of a server or cluster. Not with `process`. */
@@ -284,12 +312,13 @@ export interface TrafficControl {
   idle(options?: IdleOptions): Promise<void>;
   /**
    * Runs `body` to learn its commands. Then runs it once for each request and each reply that could
-   * be lost, from the data as it is now. Rejects if a run fails or hangs.
+   * be lost, from the data as it is now. Rejects if a run throws, returns false or hangs.
    */
   tryFaults(body: (run: FaultRun) => unknown, options?: TryFaultsOptions): Promise<TriedFaults>;
   /**
    * Runs the actors together in the orders that a server could see, each time from the data as it
-   * is now, and then calls `check`. Rejects at the first order that fails or hangs.
+   * is now, and then calls `check`. Rejects at the first order in which an actor throws or
+   * hangs, or the check throws or returns false.
    */
   tryRaces<const All extends Actors>(
     actors: All,
@@ -297,7 +326,7 @@ export interface TrafficControl {
     options?: TryRacesOptions,
   ): Promise<TriedRaces>;
   /** Waits for the workers of these queues, and moves the fake `Date` to each job's due time. */
-  runQueues(queues: JobQueue | readonly JobQueue[], options?: RunQueuesOptions): Promise<void>;
+  runQueues(queues: JobQueue | readonly JobQueue[], options?: RunQueuesOptions): Promise<RanQueues>;
 }
 
 export interface TestServer extends Address, TrafficControl {

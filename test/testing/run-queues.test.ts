@@ -33,14 +33,16 @@ async function start(t: TestContext, isCluster = false) {
     await delay(5);
     ran.push(`${name} ${(Date.now() - START) / MINUTE}`);
     if (name === "flaky") throw new Error("no");
+    return name.length;
   };
   const setTime = (ms: number) => t.mock.timers.setTime(ms);
   return {
     ran,
     server,
-    queueOf: (name: string) => open(new Queue(name, { connection })),
-    workerOf: (name: string, options = {}) =>
-      open(new Worker(name, handle, { connection, ...options })),
+    setTime,
+    queueOf: (name: string, options = {}) => open(new Queue(name, { connection, ...options })),
+    workerOf: (name: string, options = {}, process: (job: Job) => Promise<unknown> = handle) =>
+      open(new Worker(name, process, { connection, ...options })),
     flows: () => open(new FlowProducer({ connection })),
     run: (queues: Queue | Queue[], options: RunQueuesOptions = {}) =>
       server.runQueues(queues, { setTime, timeoutMs: 60_000, ...options }),
@@ -98,6 +100,109 @@ for (const concurrency of [1, 3])
     await run(queue, { workers });
     assert.deepEqual(ran, ["mail 0", "mail 0", "mail 60", "mail 60", "mail 120"]);
   });
+
+test("sees no rate limit before its jobs are used up", async (t) => {
+  const { queueOf, ran, run, setTime, workerOf } = await start(t);
+  const queue = queueOf("mail");
+  const workers = [workerOf("mail", { limiter: { max: 3, duration: HOUR } })];
+  await queue.add("now", {});
+  await queue.add("soon", {}, { delay: MINUTE });
+  await run(queue, { workers, forMs: 0 });
+  setTime(START + MINUTE);
+  await run(queue, { workers, forMs: 0 });
+  assert.deepEqual(ran, ["now 0", "soon 1"]);
+  await workers[0]!.close();
+  await queue.add("orphan", {});
+  await assert.rejects(run(queue, { workers, forMs: 1, timeoutMs: 50 }), /but no worker/);
+});
+
+test("counts each attempt as progress", async (t) => {
+  const { queueOf, run, workerOf } = await start(t);
+  const queue = queueOf("mail");
+  workerOf("mail", {}, () => delay(50).then(() => Promise.reject(new Error("no"))));
+  await queue.add("flaky", {}, { attempts: 30 });
+  assert.equal((await run(queue, { timeoutMs: 1000 })).failed.length, 1);
+});
+
+test("resolves with each job that has ended, once, though BullMQ keeps no trace", async (t) => {
+  const { queueOf, run, workerOf } = await start(t);
+  const defaultJobOptions = { removeOnComplete: true, removeOnFail: true };
+  const queue = queueOf("mail", { defaultJobOptions, streams: { events: { maxLen: 50 } } });
+  workerOf("mail", { concurrency: 50 });
+  await queue.add("flaky", {}, { attempts: 2, backoff: MINUTE });
+  await queue.add("later", {}, { delay: HOUR });
+  const job = { queueName: "mail", id: "1", name: "flaky", finishedOn: START + MINUTE };
+  assert.deepEqual(await run([queue, queue], { forMs: 2 * MINUTE }), {
+    completed: [],
+    failed: [{ ...job, failedReason: "no" }],
+  });
+  assert.deepEqual(await run(queue), {
+    completed: [{ ...job, id: "2", name: "later", finishedOn: START + HOUR, returnvalue: 5 }],
+    failed: [],
+  });
+  await queue.addBulk(
+    Array.from({ length: 200 }, () => ({ name: "n", data: {}, opts: { delay: 1 } })),
+  );
+  assert.equal((await run(queue)).completed.length, 200);
+  assert.equal((await queue.getMeta()).maxLenEvents, 50);
+});
+
+for (const isGiven of [false, true])
+  test(`recovers the job of a crashed worker${isGiven ? " that it is given" : ""}`, async (t) => {
+    const { queueOf, ran, run, workerOf } = await start(t);
+    const queue = queueOf("mail");
+    const taken = Promise.withResolvers<void>();
+    const crashed = workerOf(
+      "mail",
+      { lockDuration: MINUTE },
+      () => new Promise(() => taken.resolve()),
+    );
+    await queue.add("lost", {});
+    await taken.promise;
+    await crashed.close(true);
+    const workers = [workerOf("mail"), ...(isGiven ? [crashed] : [])];
+    await queue.add("other", {});
+    await run(queue, { workers, forMs: MINUTE / 2 });
+    assert.deepEqual(ran, ["other 0"]);
+    await run(queue, { workers });
+    assert.deepEqual(ran, ["other 0", "lost 1"]);
+  });
+
+test("leaves the slow job of a worker that it is not given", async (t) => {
+  const { queueOf, ran, run, workerOf } = await start(t);
+  const queue = queueOf("mail");
+  const taken = Promise.withResolvers<void>();
+  workerOf("mail", {}, () => delay(400, taken.resolve()));
+  await queue.add("slow", {});
+  await taken.promise;
+  const { completed } = await run(queue, { workers: [workerOf("mail")] });
+  assert.deepEqual([ran, completed.length, Date.now()], [[], 1, START]);
+});
+
+test("names a parent that is stuck for good", async (t) => {
+  const { flows, queueOf, run, workerOf } = await start(t);
+  const [orders, parts] = [queueOf("orders"), queueOf("parts")];
+  workerOf("parts");
+  const children = [{ name: "flaky", queueName: "parts", opts: { jobId: "bolt", delay: HOUR } }];
+  await flows().add({ name: "ship", queueName: "orders", opts: { jobId: "o1" }, children });
+  await assert.rejects(
+    run(orders),
+    /Job o1 \("ship"\) .*"orders" .*parts:bolt, whose queue was not/,
+  );
+  await assert.rejects(run([orders, parts]), /Job o1 .* for good .*bolt, which has failed: no/);
+  assert.equal((await run([orders, parts], { forMs: 0 })).failed[0]!.id, "bolt");
+});
+
+test("refuses a BullMQ whose internals it does not know", async (t) => {
+  const { queueOf, run, workerOf } = await start(t);
+  const queue = queueOf("mail");
+  const later = Object.create(queue, { metaValues: { value: { version: "bullmq:7.0.0" } } });
+  await assert.rejects(run(later), /knows BullMQ 5.20 to 6, .* is of bullmq:7.0.0/);
+  for (const field of ["abortDelayController", "lockManager", "moveStalledJobsToWait"]) {
+    const workers = [Object.create(workerOf("mail"), { [field]: { value: undefined } })];
+    await assert.rejects(run(queue, { workers }), /Workers of BullMQ 5.64 to 6/);
+  }
+});
 
 test("names what keeps a job from running", async (t) => {
   const { queueOf, run, server, workerOf } = await start(t);
