@@ -43,6 +43,16 @@ function kitDoor(name: string, more: Partial<Entry>): Entry {
   return { name, source: `src/entries/${name}.ts`, doorTo: "kit", ...more };
 }
 
+/** Jest appends "/jest-preset" to the name of a preset. */
+function jestPreset(name: string, setupPath: string): Entry {
+  const more = {
+    commonJs: true,
+    setupPath: `${setupPath}/jest-preset`,
+    wholeExport: "preset",
+  } as const;
+  return kitDoor(`${name}-preset`, more);
+}
+
 const ENTRIES: readonly Entry[] = [
   { name: "main", source: "src/entries/main.ts", bin: "zerohop" },
   { name: "server", bundles: true, source: "src/entries/server.ts", commonJs: true },
@@ -98,6 +108,10 @@ const ENTRIES: readonly Entry[] = [
   kitDoor("vitest", { setupPath: "./vitest" }),
   kitDoor("jest-upstash", { commonJs: true, setupPath: "./jest/upstash", wholeExport: "setup" }),
   kitDoor("vitest-upstash", { setupPath: "./vitest/upstash" }),
+  kitDoor("vitest-plugin", { commonJs: true, subpath: "./vitest/plugin" }),
+  jestPreset("register", "./register"),
+  jestPreset("jest", "./jest"),
+  jestPreset("jest-upstash", "./jest/upstash"),
 ];
 
 /** The part of package.json that is looked at here. */

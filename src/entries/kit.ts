@@ -30,6 +30,8 @@ type Kit = {
   globalServer(): TestServer;
   beginPreset(hasHttp: boolean, hasEnded?: HasEnded): Promise<void>;
   register(hasEnded: HasEnded): void;
+  /** For the main process of Jest or Vitest. */
+  guardRunner(): void;
   serverAt(address?: RedisAddress | readonly RedisAddress[]): TestServer;
   route(addresses: readonly RedisAddress[], route: Route): void;
   /** True if the project's "ioredis" can be replaced by the drop-in. */
@@ -57,6 +59,7 @@ export function kitFor(sandbox: Sandbox): Kit {
       return presets.begin(sandbox, hasHttp);
     },
     register: (hasEnded) => redirect.register(sandbox, "register", hasEnded),
+    guardRunner: () => redirect.register(sandbox, "runner", () => undefined),
     serverAt: (address) => redirect.activeFile(sandbox, "serverAt", false).servers.forTest(address),
     route(addresses, route) {
       const method = route === "memory" ? "intercept" : "passThrough";

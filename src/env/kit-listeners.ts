@@ -1,6 +1,6 @@
 /**
- * The addresses on which the test kit's own servers listen, so that `zerohop/register` lets their
- * clients through. A runner's workers learn those of its global setup from an environment variable.
+ * The addresses on which the servers of the kit and of the test listen, so that `zerohop/register`
+ * lets their clients through. A runner's workers learn those of its global setup from a variable.
  */
 import type { Network } from "./network.ts";
 import { workerShared } from "./sandbox.ts";
@@ -28,7 +28,7 @@ function listeners(): Map<string, State> {
   return holder[LISTENERS];
 }
 
-/** Takes a port of loopback, or the path of a unix socket. */
+/** Takes a port of loopback, "host:port" for another address, or the path of a unix socket. */
 export function noteKitListener(at: number | string, state: State): void {
   listeners().set(addressAt(at), state);
   share();
@@ -44,7 +44,7 @@ export function noteStoreListener(at: number | string, isOpen: boolean): void {
   watching[WATCHER]?.(addressAt(at), isOpen);
 }
 
-function addressAt(at: number | string): string {
+export function addressAt(at: number | string): string {
   return typeof at === "number" ? `localhost:${at}` : at;
 }
 

@@ -76,6 +76,9 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
       "vitest",
       "jest/upstash",
       "vitest/upstash",
+      "register/jest-preset",
+      "jest/jest-preset",
+      "jest/upstash/jest-preset",
     ],
     ["tsc", ...strict, "--typeRoots", path.join(tools, "@types")],
   ]) {
@@ -89,6 +92,7 @@ async function checkFace(folder: string, tarball: string): Promise<void> {
 const JEST =
   'await (entry.default ?? entry)(); console.log(process.env.REDIS_URL.startsWith("redis://"))';
 const VITEST = 'console.log(process.env.REDIS_URL.startsWith("redis://"))';
+const PRESET = "console.log((entry.default ?? entry).setupFiles.length === 1)";
 /** For each entry of `exports`, a program that prints "true" if the entry works. */
 const USES: Readonly<Record<string, string>> = {
   ".": 'console.log(entry.open().incr("n") === 1)',
@@ -104,6 +108,10 @@ const USES: Readonly<Record<string, string>> = {
   "./jest/upstash": JEST,
   "./vitest": VITEST,
   "./vitest/upstash": VITEST,
+  "./vitest/plugin": 'console.log(entry.zerohop().name === "zerohop")',
+  "./register/jest-preset": PRESET,
+  "./jest/jest-preset": PRESET,
+  "./jest/upstash/jest-preset": PRESET,
 };
 
 /** Loads every entry of `exports` by `import`, `require` and `--import`. */

@@ -72,6 +72,6 @@ function settingsOf(file: FileRedirect, marks: ListenerMarks): TreeSettings {
 }
 
 function placeOfListener(address: string): Place {
-  const port = /^localhost:(\d+)$/.exec(address)?.[1];
-  return port === undefined ? { path: address } : { port };
+  const [, host, port] = /^(localhost|[\d.]+|[\da-f]*:[\da-f:]+):(\d+)$/.exec(address) ?? [];
+  return port === undefined ? { path: address } : { host, port };
 }

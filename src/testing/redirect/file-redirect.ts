@@ -16,8 +16,11 @@ import { FileServers } from "./file-servers.ts";
 import { dialingClient } from "./known-clients.ts";
 import { Routes } from "./routes.ts";
 
-/** The entries that redirect a file's sockets. A plain import of `zerohop/ioredis` does not. */
-export type Line = "register" | "ioredis" | "preset";
+/**
+ * The entries that redirect a file's sockets. A plain import of `zerohop/ioredis` does not. "runner"
+ * is a Jest preset or the Vitest plugin, in the process that runs `globalSetup`.
+ */
+export type Line = "register" | "ioredis" | "preset" | "runner";
 
 export class FileRedirect {
   readonly sandbox: Sandbox;

@@ -6,6 +6,7 @@ import { StoreError } from "../../api/errors.ts";
 import { installDialHooks } from "../../env/dial-hooks.ts";
 import { watchEmitters } from "../../env/emitter-hook.ts";
 import { forgetClosedKitListeners } from "../../env/kit-listeners.ts";
+import { watchOwnListeners } from "../../env/own-listeners.ts";
 import { restoreNodeGlobals, type Sandbox } from "../../env/sandbox.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
 import { checkProject } from "../project-manifest.ts";
@@ -58,6 +59,7 @@ export class Redirect {
     provideFolderServers(file, this.engine);
     this.hasEnded = hasEnded;
     if (!this.isHooked) {
+      watchOwnListeners();
       guardChildren(() => this.ownerOf(null));
       watchEmitters((emitter) => {
         if (isClusterClient(emitter)) this.ownerOf(null)?.seeds.add(emitter);
@@ -75,8 +77,11 @@ export class Redirect {
   private ownerOf(realm: object | null): FileRedirect | null {
     const file = this.fileOfCode(realm);
     if (file !== null && file.lines.size > 0) return file;
-    // A preload of the runner's process covers all sandboxes that have no redirect of their own.
-    return this.files.get(Object.prototype) ?? null;
+    const own = this.files.get(Object.prototype) ?? null;
+    // A preload of the runner's process covers all sandboxes that have no redirect of their own. A
+    // project's preset does not, since they are the files of other projects.
+    const isOtherSandbox = realm !== null && realm !== Object.prototype;
+    return isOtherSandbox && own?.lines.size === 1 && own.lines.has("runner") ? null : own;
   }
 
   /** Null for code that belongs to no file with a redirect. */

@@ -2,6 +2,7 @@
 import { StoreError } from "../../api/errors.ts";
 import type { Caller } from "../../env/dial-hooks.ts";
 import { kitListenerAt } from "../../env/kit-listeners.ts";
+import { noteOwnListeners } from "../../env/own-listeners.ts";
 import {
   ANY_PORT,
   addressOf,
@@ -16,7 +17,7 @@ import { type ClientKind, isClientResolving } from "./known-clients.ts";
 
 /** What the user has asked for an address. */
 export type Route = "memory" | "network";
-/** "closed": a server of the kit has listened there. "other": it is no concern of ours. */
+/** "closed": the kit or the test has listened there. "other": it is no concern of ours. */
 export type Decision = Route | "closed" | "other";
 
 export class Routes {
@@ -51,6 +52,7 @@ export class Routes {
     if (!(place.path || Number(place.port) > 0)) return "other";
     const route = this.of(place);
     if (route !== undefined) return route;
+    noteOwnListeners();
     const kit = kitListenerAt(addressOf(place));
     if (kit === "open") return "network";
     if (!this.takes(place, client, env)) return "other";

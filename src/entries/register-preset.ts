@@ -1,0 +1,6 @@
+/** What Jest's main process loads for `preset: "zerohop/register"`. */
+import { kit } from "./kit.ts";
+
+kit.guardRunner();
+
+export const preset: { setupFiles: string[] } = { setupFiles: ["zerohop/register"] };
