@@ -9,7 +9,7 @@ import type { Args } from "../../base/args.ts";
 import { attempt, Refusal } from "../../base/refuse.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
-import { INDEXES_MAX, SLOTS } from "../../limits.ts";
+import { SLOTS } from "../../limits.ts";
 import { dataError, isDataError } from "../../protocol/data-errors.ts";
 import { oneLine, READONLY } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -19,6 +19,7 @@ import {
   fieldNamed,
   parseDefinition,
   readField,
+  withKeyDeletion,
 } from "../../search/definitions/definition.ts";
 import {
   decodeCatalog,
@@ -70,8 +71,6 @@ type Change = Call & {
   deleteKeys(index: Index): void;
   /** Logs the removal of the definition alone, in place of the request. */
   logDrop(index: Index): void;
-  /** The idle index that a new one replaces. */
-  evicted?: Index;
 };
 
 /** Returns all indexes as they will be. */
@@ -106,25 +105,14 @@ function parseOrSkip({ session, words }: Change, full: readonly string[]): Defin
 const create: Edit = (change, all) => {
   const { command, db, isLenient, session, words } = change;
   if (db.index !== 0) refuse("Cannot create index on db != 0");
-  const definition = parseOrSkip(change, words);
-  if (definition === null) return all;
-  checkPermission(session, command, definition, "define");
+  const parsed = parseOrSkip(change, words);
+  if (parsed === null) return all;
+  const definition = session.isApplying ? parsed : withKeyDeletion(parsed);
+  checkPermission(session, command, definition, definition.deletesKeys ? "delete" : "define");
   change.checkPlace(definition);
-  if (!hasName(all, definition.name))
-    return [...withRoom(change, all), { definition, aliases: [] }];
+  if (!hasName(all, definition.name)) return [...all, { definition, aliases: [] }];
   return isLenient ? all : refuse(INDEX_EXISTS);
 };
-
-/** At the limit, the idlest of the indexes with an idle time makes room. The log says which. */
-function withRoom(change: Change, all: readonly Index[]): readonly Index[] {
-  const { isApplying, server } = change.session;
-  if (all.length < INDEXES_MAX || isApplying) return all;
-  const [idlest] = server.services.indexes.temporary.byIdleness(all);
-  const dropped = all.find(({ definition }) => definition === idlest?.definition);
-  if (dropped === undefined) return all;
-  change.evicted = dropped;
-  return all.filter((one) => one !== dropped);
-}
 
 const alter: Edit = (change, all) => {
   const { isLenient, session, words } = change;
@@ -328,12 +316,12 @@ function changeOwn(edit: Edit, call: Call): void {
   };
   const next = edit(change, indexes.catalog.all);
   if (!indexes.define(next, revisionAfter(edit, call, next))) return;
-  if (change.evicted !== undefined) {
-    change.logDrop(change.evicted);
-    const logged = db.store.effects?.command(call.command.toUpperCase(), 1 + call.words.length);
-    for (const word of call.words) logged?.text(word);
-  }
   const created = edit === create ? indexes.catalog.all.at(-1) : undefined;
+  if (created?.definition.deletesKeys && !session.isApplying) {
+    const { words } = created.definition;
+    const logged = db.store.effects?.command(call.command.toUpperCase(), 1 + words.length);
+    for (const word of words) logged?.text(word);
+  }
   if (created?.definition.skipsInitialScan) indexes.skipFirstPass(created);
   db.changes.withoutKey();
   if (!session.isNested) indexes.settle();

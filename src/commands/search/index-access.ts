@@ -3,6 +3,7 @@
  * primaries of a cluster takes the way of `spanning/` instead.
  */
 import { latin1Bytes } from "../../base/bytes.ts";
+import { attempt } from "../../base/refuse.ts";
 import { SLOTS } from "../../limits.ts";
 import { CLUSTERDOWN } from "../../protocol/errors.ts";
 import { type Definition, taggedSlot } from "../../search/definitions/definition.ts";
@@ -85,6 +86,11 @@ function checkAllSlots(session: Session, cluster: ClusterMap): void {
     if (cluster.isOpen(slot)) refuse(MOVING);
   }
   complete.set(cluster, generation);
+}
+
+/** Whether this member of a quorum owns all keys of the index. */
+export function ownsKeys(groups: GroupMap, definition: Definition): boolean {
+  return !groups.isDivided || attempt(() => groups.isOwn(groupOf(groups, definition))) === true;
 }
 
 function groupOf(groups: GroupMap, { prefixes }: Definition): number {

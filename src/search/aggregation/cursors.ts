@@ -162,7 +162,7 @@ export class Cursors {
   }
 
   /** Frees the rows of dropped indexes. Their cursors stay until read or idle, to say why. */
-  keepOnly(indexes: ReadonlySet<string>): void {
+  keepOnly(indexes: Pick<ReadonlySet<string>, "has">): void {
     this.locked(() => {
       for (const [id, state] of this.live()) {
         if (state.index === null || indexes.has(state.index)) continue;

@@ -50,6 +50,8 @@ export type Definition = {
   skipsInitialScan: boolean;
   /** How long it may be idle before it is dropped; 0 for ever. */
   idleSeconds: number;
+  /** Whether its documents are then deleted too: see `withKeyDeletion`. */
+  deletesKeys: boolean;
   /** False with NOOFFSETS, NOFREQS and NOFIELDS. */
   hasPositions: boolean;
   hasFrequencies: boolean;
@@ -117,6 +119,7 @@ export function parseDefinition(words: readonly string[]): Definition {
     filter: null,
     skipsInitialScan: false,
     idleSeconds: 0,
+    deletesKeys: false,
     hasPositions: true,
     hasFrequencies: true,
     hasFieldMasks: true,
@@ -152,6 +155,18 @@ export function parseDefinition(words: readonly string[]): Definition {
   return definition;
 }
 
+/**
+ * The stored form of a new definition. An index with an idle time from release 0.12.0 keeps its
+ * keys, so the words of one that deletes them have that option twice. That release reads this form
+ * too, and it travels wherever the words do.
+ */
+export function withKeyDeletion(definition: Definition): Definition {
+  const { deletesKeys, idleSeconds, name, words } = definition;
+  if (idleSeconds === 0 || deletesKeys) return definition;
+  const stored = [name, "TEMPORARY", `${idleSeconds}`, ...words.slice(1)];
+  return { ...definition, deletesKeys: true, words: stored };
+}
+
 function parseFilter(definition: Definition, text: string): Filter {
   const reads = new Map<string, Locator>();
   const need = (name: string): void => {
@@ -181,8 +196,10 @@ function readOption(reader: WordReader, definition: Definition): void {
   else if (option === "INDEXALL") {
     if (!reader.take("ENABLE") && !reader.take("DISABLE"))
       refuse("Invalid argument for `INDEXALL`, use ENABLE/DISABLE");
-  } else if (option === "TEMPORARY") definition.idleSeconds = reader.integer(option, 1);
-  else if (!IGNORED.includes(option)) refuse(`Unknown argument \`${word}\``);
+  } else if (option === "TEMPORARY") {
+    definition.deletesKeys = definition.idleSeconds > 0;
+    definition.idleSeconds = reader.integer(option, 1);
+  } else if (!IGNORED.includes(option)) refuse(`Unknown argument \`${word}\``);
 }
 
 /** Whether an update of the index reads the field. */

@@ -1,7 +1,9 @@
 /**
- * The definitions and aliases of all indexes. They are one JSON text in a side table, which each
- * thread parses again when H_INDEXES has changed. A writer holds the locks of all shards.
+ * The definitions and aliases of all indexes, in a side table. Each index is a row of JSON that
+ * never changes, and one more row lists those. When H_INDEXES has changed, a thread reads the list,
+ * and the rows that it does not know. A writer holds the locks of all shards.
  */
+import type { ViewedRange } from "../../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { rangeOf, SIDE_INDEXES, type SideTables } from "../../keyspace/tables/side-table.ts";
 import { INDEX_CATALOG_BYTES_MAX, INDEXES_MAX } from "../../limits.ts";
@@ -22,9 +24,20 @@ export type NamedIndex = { readonly definition: Definition; readonly aliases: re
 /** The id is local to the process, and changes with the definition. */
 export type Index = NamedIndex & { readonly id: number };
 
-type Stored = Omit<SavedIndex, "slot"> & { readonly id: number };
+/** What a change has added and removed. An index with new fields or aliases is in both. */
+export type CatalogChange = {
+  readonly added: readonly Index[];
+  readonly removed: readonly Index[];
+};
 
-const ROW = rangeOf(latin1Bytes("all"));
+type Stored = Omit<SavedIndex, "slot"> & { readonly id: number };
+/** An index with the number and the length of its row. */
+type Entry = Index & { readonly row: number; readonly bytes: number };
+type Contents = { readonly all: readonly Entry[]; readonly revision: Revision | null };
+
+const LIST = rangeOf(latin1Bytes("all"));
+const rowName = (row: number): ViewedRange => rangeOf(latin1Bytes(`index ${row}`));
+const parsed = (bytes: Uint8Array): unknown => JSON.parse(latin1(bytes, 0, bytes.length));
 
 export function encodeIndexes(
   all: readonly NamedIndex[],
@@ -62,29 +75,6 @@ export function decodeCatalog(text: string): { indexes: NamedIndex[]; revision: 
   return names.size === indexes.length ? { indexes, revision } : refuse(damaged);
 }
 
-/** The indexes as of one serial number, and the ways to look them up. */
-class Version {
-  readonly serial: number;
-  readonly all: readonly Index[];
-  readonly revision: Revision | null;
-  readonly byId: ReadonlyMap<number, Index>;
-  readonly byName: ReadonlyMap<string, Index>;
-  readonly byAlias: ReadonlyMap<string, Index>;
-  /** Built on the first write of a key. */
-  prefixes: PrefixTable<Index> | null = null;
-
-  constructor(serial: number, all: readonly Index[], revision: Revision | null) {
-    this.revision = revision;
-    this.serial = serial;
-    this.all = all;
-    this.byId = new Map(all.map((index) => [index.id, index]));
-    this.byName = new Map(all.map((index) => [index.definition.name, index]));
-    this.byAlias = new Map(
-      all.toReversed().flatMap((index) => index.aliases.map((alias) => [alias, index] as const)),
-    );
-  }
-}
-
 function isSameList(a: readonly string[], b: readonly string[]): boolean {
   return a === b || (a.length === b.length && a.every((word, n) => word === b[n]));
 }
@@ -92,7 +82,13 @@ function isSameList(a: readonly string[], b: readonly string[]): boolean {
 export class IndexCatalog {
   private readonly control: Int32Array;
   private readonly tables: SideTables;
-  private known: Version = new Version(0, [], null);
+  private known: Contents = { all: [], revision: null };
+  private knownSerial = 0;
+  private readonly byId: Map<number, Entry> = new Map();
+  private readonly byName: Map<string, Entry> = new Map();
+  // Both are built at their first use after a change.
+  private byAlias: ReadonlyMap<string, Index> | null = null;
+  private byPrefix: PrefixTable<Index> | null = null;
 
   constructor(control: Int32Array, tables: SideTables) {
     this.control = control;
@@ -104,41 +100,47 @@ export class IndexCatalog {
     return this.control[H_INDEXES]!;
   }
 
-  private get current(): Version {
-    if (this.known.serial !== this.serial) this.read();
-    return this.known;
+  private update(): void {
+    if (this.knownSerial !== this.serial) this.read();
   }
 
   get all(): readonly Index[] {
-    return this.current.all;
+    return this.contents.all;
   }
 
   /** The indexes and their revision, as of one moment. */
-  get contents(): Pick<Version, "all" | "revision"> {
-    return this.current;
+  get contents(): { readonly all: readonly Index[]; readonly revision: Revision | null } {
+    this.update();
+    return this.known;
   }
 
   /** The text for a snapshot. */
   get saved(): string {
-    const { all, revision } = this.current;
+    const { all, revision } = this.contents;
     return encodeIndexes(all, revision);
   }
 
   get prefixes(): PrefixTable<Index> {
-    const { current } = this;
-    return (current.prefixes ??= new PrefixTable(current.all));
+    this.update();
+    return (this.byPrefix ??= new PrefixTable<Index>(this.known.all));
   }
 
   has(id: number): boolean {
-    return this.current.byId.has(id);
+    this.update();
+    return this.byId.has(id);
   }
 
   named(name: string): Index | undefined {
-    return this.current.byName.get(name);
+    this.update();
+    return this.byName.get(name);
   }
 
   aliased(alias: string): Index | undefined {
-    return this.current.byAlias.get(alias);
+    this.update();
+    this.byAlias ??= new Map(
+      this.known.all.toReversed().flatMap((one) => one.aliases.map((name) => [name, one] as const)),
+    );
+    return this.byAlias.get(alias);
   }
 
   find(nameOrAlias: string): Index | undefined {
@@ -146,57 +148,124 @@ export class IndexCatalog {
   }
 
   private read(): void {
-    const { known, tables } = this;
-    let stored: Stored[] = [];
-    let revision: Revision | null = null;
+    const { tables } = this;
+    const byRow = new Map(this.known.all.map((entry) => [entry.row, entry]));
     tables.lock();
     const { serial } = this;
-    const p = tables.find(SIDE_INDEXES, ROW);
-    const bytes = p === 0 ? undefined : tables.textOf(p);
+    const p = tables.find(SIDE_INDEXES, LIST);
+    const [rows, revision] = (p === 0 ? [[], null] : parsed(tables.textOf(p))) as [
+      number[],
+      Revision | null,
+    ];
+    const found = rows.map(
+      (row) => byRow.get(row) ?? tables.textOf(tables.find(SIDE_INDEXES, rowName(row))),
+    );
     tables.unlock();
-    if (bytes !== undefined) [stored, revision] = JSON.parse(latin1(bytes, 0, bytes.length));
-    const all = stored.map(({ aliases, id, words }) => ({
-      id,
-      aliases,
-      definition: known.byId.get(id)?.definition ?? parseDefinition(words),
-    }));
-    this.known = new Version(serial, all, revision);
+    const all = found.map((one, n): Entry => {
+      if ("row" in one) return one;
+      const { aliases, id, words } = parsed(one) as Stored;
+      const definition = this.byId.get(id)?.definition ?? parseDefinition(words);
+      return { id, aliases, definition, row: rows[n]!, bytes: one.length };
+    });
+    const added = all.filter(({ row }) => !byRow.has(row));
+    this.remember(serial, { all, revision }, added, this.missingFrom(all));
   }
 
-  /** Replaces all indexes, or refuses and changes nothing. False if they were the same. */
-  write(indexes: readonly NamedIndex[], revision: Revision | null): boolean {
-    const { all, control, tables } = this;
+  private missingFrom(next: readonly Entry[]): Entry[] {
+    // Most changes keep the order, and then nothing needs looking up.
+    let at = 0;
+    const unmatched: Entry[] = [];
+    for (const entry of this.known.all) {
+      if (entry === next[at]) at++;
+      else unmatched.push(entry);
+    }
+    const rest = new Set(next.slice(at));
+    return unmatched.filter((entry) => !rest.has(entry));
+  }
+
+  private remember(
+    serial: number,
+    contents: Contents,
+    added: readonly Entry[],
+    removed: readonly Entry[],
+  ): void {
+    for (const { definition, id } of removed) {
+      this.byId.delete(id);
+      this.byName.delete(definition.name);
+    }
+    for (const entry of added) {
+      this.byId.set(entry.id, entry);
+      this.byName.set(entry.definition.name, entry);
+    }
+    this.known = contents;
+    this.knownSerial = serial;
+    this.byAlias = this.byPrefix = null;
+  }
+
+  /** Replaces all indexes, or refuses and changes nothing. Null if they were the same. */
+  write(indexes: readonly NamedIndex[], revision: Revision | null): CatalogChange | null {
+    this.update();
+    const { known } = this;
     if (indexes.length > INDEXES_MAX) refuse(`ERR a server is limited to ${INDEXES_MAX} indexes`);
     let serial = this.serial + 1;
-    const next = indexes.map(({ aliases, definition }): Index => {
-      const old = this.named(definition.name);
-      return old !== undefined && isSameList(old.definition.words, definition.words)
-        ? { ...old, aliases }
-        : { id: ++serial, definition, aliases };
+    const texts = new Map<Entry, Uint8Array>();
+    const all = indexes.map(({ aliases, definition }): Entry => {
+      const { name, words } = definition;
+      const old = this.byName.get(name);
+      const kept = old !== undefined && isSameList(old.definition.words, words) ? old : null;
+      if (kept !== null && isSameList(kept.aliases, aliases)) return kept;
+      const row = ++serial;
+      const id = kept?.id ?? row;
+      const text = latin1Bytes(JSON.stringify({ id, words, aliases } satisfies Stored));
+      const entry = {
+        id,
+        aliases,
+        definition: kept?.definition ?? definition,
+        row,
+        bytes: text.length,
+      };
+      texts.set(entry, text);
+      return entry;
     });
-    const isKept = ({ aliases, id }: Index, n: number): boolean =>
-      id === all[n]!.id && isSameList(aliases, all[n]!.aliases);
-    const isRevised = String(revision) !== String(this.current.revision);
-    if (!isRevised && next.length === all.length && next.every(isKept)) return false;
-    const json = JSON.stringify([
-      next.map(({ aliases, definition: { words }, id }): Stored => ({ id, words, aliases })),
-      revision,
-    ]);
+    const isSame = all.length === known.all.length && all.every((one, n) => one === known.all[n]);
+    if (isSame && String(revision) === String(known.revision)) return null;
     // The limit is on the form that snapshots have, which is at most twice as long.
-    const mayBeTooLong = 2 * json.length > INDEX_CATALOG_BYTES_MAX;
+    const mayBeTooLong =
+      2 * all.reduce((sum, { bytes }) => sum + bytes, 0) > INDEX_CATALOG_BYTES_MAX;
     if (mayBeTooLong && encodeIndexes(indexes, revision).length > INDEX_CATALOG_BYTES_MAX)
       refuse(`ERR the definitions of indexes are limited to ${INDEX_CATALOG_BYTES_MAX} bytes`);
-    const text = latin1Bytes(json);
-    let isWritten = true;
+    const [added, removed] = [[...texts.keys()], this.missingFrom(all)];
+    if (!this.store(serial, { all, revision }, texts, removed)) refuse(OOM);
+    this.remember(serial, { all, revision }, added, removed);
+    return { added, removed };
+  }
+
+  /** False, with nothing changed, when memory is out. */
+  private store(
+    serial: number,
+    { all, revision }: Contents,
+    texts: ReadonlyMap<Entry, Uint8Array>,
+    removed: readonly Entry[],
+  ): boolean {
+    const { tables } = this;
+    const list = latin1Bytes(JSON.stringify([all.map(({ row }) => row), revision]));
     tables.lock();
-    const p = tables.find(SIDE_INDEXES, ROW);
-    if (indexes.length === 0 && revision === null) tables.remove(SIDE_INDEXES, p);
-    else
-      isWritten = p === 0 ? tables.addText(SIDE_INDEXES, ROW, 0, text) : tables.changeText(p, text);
-    if (isWritten) Atomics.store(control, H_INDEXES, serial);
+    let isWritten = texts
+      .entries()
+      .every(([{ row }, text]) => tables.addText(SIDE_INDEXES, rowName(row), 0, text));
+    if (isWritten) {
+      const p = tables.find(SIDE_INDEXES, LIST);
+      if (all.length === 0 && revision === null) tables.remove(SIDE_INDEXES, p);
+      else
+        isWritten =
+          p === 0 ? tables.addText(SIDE_INDEXES, LIST, 0, list) : tables.changeText(p, list);
+    }
+    for (const { row } of isWritten ? removed : texts.keys()) {
+      const p = tables.find(SIDE_INDEXES, rowName(row));
+      if (p !== 0) tables.remove(SIDE_INDEXES, p);
+    }
+    if (isWritten) Atomics.store(this.control, H_INDEXES, serial);
     tables.unlock();
-    if (!isWritten) refuse(OOM);
-    this.known = new Version(serial, next, revision);
-    return true;
+    return isWritten;
   }
 }

@@ -22,7 +22,13 @@ import { attempt, Refusal } from "../../base/refuse.ts";
 import type { ModuleField } from "../../rdb/module-value.ts";
 import { blobBytes } from "../vectors/vectors.ts";
 import { refuse } from "../word-reader.ts";
-import { type Definition, FIELD_FLAGS, type Field, parseDefinition } from "./definition.ts";
+import {
+  type Definition,
+  FIELD_FLAGS,
+  type Field,
+  parseDefinition,
+  withKeyDeletion,
+} from "./definition.ts";
 import type { NamedIndex } from "./index-catalog.ts";
 
 export const RECORD_VERSION = 23;
@@ -219,7 +225,7 @@ export function readRedisRecord(
     for (let n = 0; n < count; n++) {
       const { aliases, hasSynonyms, words } = readIndex(from);
       const definition = attempt(() =>
-        hasSynonyms ? refuse(NO_SYNONYMS) : parseDefinition(words),
+        hasSynonyms ? refuse(NO_SYNONYMS) : withKeyDeletion(parseDefinition(words)),
       );
       if (definition instanceof Refusal)
         lost.push(`the search index ${words[0]}: ${definition.text}`);

@@ -61,12 +61,15 @@ export type MemoryBudget = {
   admitsNow(bytes: number): boolean;
 };
 
+type BuildState = "built" | "more" | "no-memory";
+
 export type KeyCursor = { slot: number; hash: number };
 
 /** Work under one lock, in units of about a cache miss. */
 export const SLICE_WORK = 16_384;
 const KEYS_PER_STEP = 16;
 const FREED_PER_SLICE = 2048;
+const FEW_INDEXES = 16;
 /** After memory ran out. */
 const RETRY_MS = 10_000;
 
@@ -82,6 +85,8 @@ export class Indexes implements IndexHooks {
   private readonly budget: MemoryBudget;
   private ownMemory: IndexMemory | null = null;
   private ownHeads: Heads | null = null;
+  /** By the last `define`, until `settle`. */
+  private added: readonly Index[] = [];
   private retryAtMs = -Infinity;
 
   constructor(store: Store, tables: SideTables, budget: MemoryBudget, read: ContentReader) {
@@ -112,19 +117,30 @@ export class Indexes implements IndexHooks {
 
   /** Sets the catalog, as `IndexCatalog.write` does. All shards are locked. */
   define(indexes: readonly NamedIndex[], revision: Revision | null): boolean {
-    if (!this.catalog.write(indexes, revision)) return false;
-    this.cursors.keepOnly(new Set(indexes.map(({ definition }) => definition.name)));
-    this.temporary.keepOnly(indexes);
+    const change = this.catalog.write(indexes, revision);
+    if (change === null) return false;
+    if (change.removed.length > 0)
+      this.cursors.keepOnly({ has: (name) => this.catalog.named(name) !== undefined });
+    this.temporary.follow(change);
+    this.added = change.added;
     const { control, shards } = this.store;
     for (let shard = 0; shard < shards; shard++) markIndexesDue(control, shard);
     return true;
   }
 
-  /** Builds and frees small indexes at once. All shards are locked. */
+  /**
+   * After `define`: builds and frees small indexes at once. All shards are locked. Freeing walks the
+   * heads of all indexes, so among many it is left to housekeeping.
+   */
   settle(): void {
     this.work = 0;
-    for (let shard = 0; shard < this.store.shards && this.work < SLICE_WORK; shard++)
-      this.tend(shard);
+    const added = this.added;
+    this.added = [];
+    const areFew = this.catalog.all.length <= FEW_INDEXES;
+    for (let shard = 0; shard < this.store.shards && this.work < SLICE_WORK; shard++) {
+      if (areFew) this.tend(shard);
+      else this.buildAll(shard, added);
+    }
   }
 
   /** The revision stays, so that an outdated copy on another node remains outdated. */
@@ -262,7 +278,7 @@ export class Indexes implements IndexHooks {
     for (let found = this.catalog.prefixes.find(source, start, end); found; found = found.parent) {
       for (const index of found.indexes) {
         const head = this.headOf(shard, index);
-        this.temporary.use(index.definition);
+        this.temporary.write(index.definition);
         if (head !== 0) this.update(shard, head, index, latin1(source, start, end), change);
       }
     }
@@ -374,7 +390,7 @@ export class Indexes implements IndexHooks {
   }
 
   /** Goes on with the first pass over a shard, until the slice is used up. */
-  build(shard: number, index: Index): "built" | "more" | "no-memory" {
+  build(shard: number, index: Index): BuildState {
     const { memory, store } = this;
     if (this.builtHead(shard, index) !== 0) return "built";
     if (this.budget.isExceeded() || store.clock.monotonicMs() < this.retryAtMs) return "no-memory";
@@ -417,13 +433,18 @@ export class Indexes implements IndexHooks {
       this.work += FREED_PER_SLICE;
       return true;
     }
-    for (const index of this.catalog.all) {
+    const state = this.buildAll(shard, this.catalog.all);
+    if (state === "built") store.control[shardRow(shard) + S_INDEXES_DUE] = 0;
+    return state === "more";
+  }
+
+  private buildAll(shard: number, indexes: readonly Index[]): BuildState {
+    for (const index of indexes) {
       const [first, last] = this.shardsOf(index.definition);
       const state = shard < first || shard > last ? "built" : this.build(shard, index);
-      if (state !== "built") return state === "more";
+      if (state !== "built") return state;
     }
-    store.control[shardRow(shard) + S_INDEXES_DUE] = 0;
-    return false;
+    return "built";
   }
 
   /** Housekeeping: one slice in a shard that is not locked yet. True if there is more to do. */

@@ -1,14 +1,17 @@
 /**
  * When each index with an idle time was last searched or written to. The times lie beside the
- * catalog in its side table, one row for each such index, so that all threads share them. They are
+ * catalog in its side table, two rows for each such index, so that all threads share them. They are
  * not saved: a start or a promotion counts as a use.
  */
-import { latin1, latin1Bytes } from "../../base/bytes.ts";
+import type { ViewedRange } from "../../base/byte-range.ts";
+import { latin1Bytes } from "../../base/bytes.ts";
 import { rangeOf, SIDE_INDEXES, type SideTables } from "../../keyspace/tables/side-table.ts";
 import type { Definition } from "../definitions/definition.ts";
-import type { NamedIndex } from "../definitions/index-catalog.ts";
+import type { CatalogChange, NamedIndex } from "../definitions/index-catalog.ts";
 
-const ROW_PREFIX = "used ";
+/** Every write is a use too. */
+type Use = "used" | "written";
+
 /** A row holds Unix time in this unit. It wraps around, so only differences count. */
 const UNIT_MS = 100;
 const NO_TEXT = new Uint8Array(0);
@@ -16,8 +19,11 @@ const NO_TEXT = new Uint8Array(0);
 export class TemporaryIndexes {
   private readonly tables: SideTables;
   private readonly unixMs: () => number;
-  /** The last time that this thread has written for each, so that most uses take no lock. */
-  private readonly written = new WeakMap<Definition, number>();
+  /** The last time that this thread has noted for each, so that most uses take no lock. */
+  private readonly noted = {
+    used: new WeakMap<Definition, number>(),
+    written: new WeakMap<Definition, number>(),
+  };
 
   constructor(tables: SideTables, unixMs: () => number) {
     this.tables = tables;
@@ -29,31 +35,49 @@ export class TemporaryIndexes {
   }
 
   use(definition: Definition): void {
+    if (definition.idleSeconds > 0) this.note("used", definition);
+  }
+
+  write(definition: Definition): void {
     if (definition.idleSeconds === 0) return;
+    this.note("used", definition);
+    this.note("written", definition);
+  }
+
+  private note(use: Use, definition: Definition): void {
     const { now, tables } = this;
-    if (this.written.get(definition) === now) return;
-    this.written.set(definition, now);
+    if (this.noted[use].get(definition) === now) return;
+    this.noted[use].set(definition, now);
     tables.lock();
-    const p = this.rowOf(definition.name);
+    const p = this.rowOf(use, definition.name);
     if (p !== 0) tables.setNumber(p, now);
     tables.unlock();
   }
 
-  /** Gives a row to each of these indexes that has an idle time, and to no other. */
-  keepOnly(all: readonly NamedIndex[]): void {
+  /** A number that changes with the index's writes; 0 before the first. */
+  lastWrite({ name }: Definition): number {
     const { tables } = this;
-    const missing = new Set(temporaryOf(all).map(({ name }) => name));
-    const gone: string[] = [];
     tables.lock();
-    tables.each(SIDE_INDEXES, (_, { end, source, start }) => {
-      const row = latin1(source, start, end);
-      const name = row.slice(ROW_PREFIX.length);
-      if (row.startsWith(ROW_PREFIX) && !missing.delete(name)) gone.push(name);
-    });
-    for (const name of gone) tables.remove(SIDE_INDEXES, this.rowOf(name));
-    // Without memory for its row, an index counts as in use until the next change of the catalog.
-    for (const name of missing)
-      tables.addText(SIDE_INDEXES, rangeOf(latin1Bytes(ROW_PREFIX + name)), this.now, NO_TEXT);
+    const p = this.rowOf("written", name);
+    const time = p === 0 ? 0 : tables.numberOf(p);
+    tables.unlock();
+    return time;
+  }
+
+  /** Without memory for its rows, an index counts as in use until its next change. */
+  follow({ added, removed }: CatalogChange): void {
+    const { tables } = this;
+    const names = new Set(temporaryOf(added).map(({ name }) => name));
+    tables.lock();
+    for (const use of ["used", "written"] as const) {
+      for (const { name } of temporaryOf(removed)) {
+        const p = names.has(name) ? 0 : this.rowOf(use, name);
+        if (p !== 0) tables.remove(SIDE_INDEXES, p);
+      }
+      for (const name of names)
+        if (this.rowOf(use, name) === 0)
+          tables.addText(SIDE_INDEXES, rowName(use, name), use === "used" ? this.now : 0, NO_TEXT);
+    }
     tables.unlock();
   }
 
@@ -64,16 +88,20 @@ export class TemporaryIndexes {
     if (temporary.length === 0) return [];
     tables.lock();
     const idle = temporary.map((definition) => {
-      const p = this.rowOf(definition.name);
+      const p = this.rowOf("used", definition.name);
       return { definition, idleMs: p === 0 ? 0 : UNIT_MS * ((now - tables.numberOf(p)) | 0) };
     });
     tables.unlock();
     return idle.sort((a, b) => b.idleMs - a.idleMs);
   }
 
-  private rowOf(name: string): number {
-    return this.tables.find(SIDE_INDEXES, rangeOf(latin1Bytes(ROW_PREFIX + name)));
+  private rowOf(use: Use, name: string): number {
+    return this.tables.find(SIDE_INDEXES, rowName(use, name));
   }
+}
+
+function rowName(use: Use, name: string): ViewedRange {
+  return rangeOf(latin1Bytes(`${use} ${name}`));
 }
 
 function temporaryOf(all: readonly NamedIndex[]): Definition[] {

@@ -1,4 +1,5 @@
 /** Drops each search index that has outlived its idle time, with an ordinary command. */
+import { ownsKeys } from "../../../commands/search/index-access.ts";
 import type { Definition } from "../../../search/definitions/definition.ts";
 import { PRIMARY_GROUP } from "../../../topology/group-map.ts";
 import type { ThreadContext } from "../../context.ts";
@@ -12,6 +13,8 @@ export class IdleIndexes {
   private readonly context: ThreadContext;
   private readonly calls: OwnCalls;
   private dueMs = 0;
+  /** For an index that spans a cluster: the last write that was passed on, and when. */
+  private readonly told = new WeakMap<Definition, { write: number; atMs: number }>();
 
   constructor(context: ThreadContext, calls: OwnCalls) {
     this.context = context;
@@ -20,21 +23,41 @@ export class IdleIndexes {
 
   /** For the housekeeping of one thread. */
   tick(): void {
-    const { services, store } = this.context;
+    const { groups, services, store } = this.context;
     const { catalog, temporary } = services.indexes;
     const nowMs = store.clock.monotonicMs();
     if (nowMs < this.dueMs) return;
     this.dueMs = nowMs + CHECK_MS;
     let idlest: Definition | undefined;
     for (const { definition, idleMs } of temporary.byIdleness(catalog.all)) {
+      if (this.decidesOn(definition)) {
+        if (idleMs > 1000 * definition.idleSeconds) idlest ??= definition;
+        continue;
+      }
       // Another node sees uses that this one does not, so the time begins when this one takes over.
-      if (!this.decidesOn(definition)) temporary.use(definition);
-      else if (idleMs > 1000 * definition.idleSeconds) idlest ??= definition;
+      temporary.use(definition);
+      this.passOnWrites(definition, nowMs);
     }
     if (idlest === undefined) return;
     this.dueMs = nowMs + RETRY_MS;
-    this.calls.send({ database: 0, words: ["FT._DROPINDEXIFX", idlest.name] }, (error) => {
+    const deletesKeys = idlest.deletesKeys && (groups === null || ownsKeys(groups, idlest));
+    const words = ["FT._DROPINDEXIFX", idlest.name, ...(deletesKeys ? ["DD"] : [])];
+    this.calls.send({ database: 0, words }, (error) => {
       if (error === null) this.dueMs = 0;
+    });
+  }
+
+  /** The owner of slot 0 learns of another primary's writes by a query, thrice in an idle time. */
+  private passOnWrites(definition: Definition, nowMs: number): void {
+    const { cluster, replication, services } = this.context;
+    if (cluster === null || definition.slot >= 0 || replication.primary !== null) return;
+    const { atMs, write: told } = this.told.get(definition) ?? { write: 0, atMs: -Infinity };
+    const write = services.indexes.temporary.lastWrite(definition);
+    if (write === told || nowMs - atMs < (1000 * definition.idleSeconds) / 3) return;
+    this.told.set(definition, { write, atMs: nowMs });
+    const words = ["FT.SEARCH", definition.name, "*", "LIMIT", "0", "0"];
+    this.calls.send({ database: 0, words }, (error) => {
+      if (error !== null) this.told.delete(definition);
     });
   }
 
