@@ -8,7 +8,7 @@ import type { StoreThread } from "./store-thread.ts";
 
 const RETRY_MS = 1000;
 
-// biome-ignore lint/style/noRestrictedGlobals: only memory depends on when a store is collected.
+// biome-ignore lint/style/noRestrictedGlobals: no call can see when a dropped store closes.
 const registry = new FinalizationRegistry(closeWhenIdle);
 
 export function closeWhenDropped(thread: StoreThread, caller: Caller): void {

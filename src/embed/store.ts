@@ -205,13 +205,17 @@ export class Store extends Database {
   /**
    * Lets another thread open this store with `open({ handle })`. Send it by postMessage or
    * workerData, any number of times. The store's memory is not freed while it is referenced, nor
-   * before `close`.
+   * before `close` once it has been sent or used.
    */
   get handle(): StoreHandle {
     const { thread } = this;
-    forgetDrop(thread);
     const handle: WholeHandle = { ...thread.about, ...thread.currentState() };
-    return handle;
+    // The getter keeps this store from being dropped, and every copy of the handle calls it.
+    const get = (): string => {
+      forgetDrop(this.thread);
+      return thread.about.channel;
+    };
+    return Object.defineProperty(handle, "channel", { enumerable: true, get });
   }
 
   /**

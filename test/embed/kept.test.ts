@@ -276,6 +276,18 @@ describe("a store that the program drops", () => {
     assert.equal(stderr + stdout, "true 1\n");
   });
 
+  test("closes itself if its handle was only read, and stays open if that was copied", async (t) => {
+    const { stdout, stderr } = await run(
+      `${head(folder(t))}
+      (() => { const store = open({ dir }); void store.handle; store.set("k", "v"); })();
+      await closes();
+      const handle = (() => structuredClone(open({ dir }).handle))();
+      console.log(await stays(), open({ handle }).get("k"));`,
+      "--expose-gc",
+    );
+    assert.equal(stderr + stdout, "true v\n");
+  });
+
   test("stays open for the threads that may have its handle", async (t) => {
     const { stdout, stderr } = await run(
       `${head(folder(t))}
