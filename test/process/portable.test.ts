@@ -10,6 +10,7 @@ import { runZeroHop, startZeroHop } from "../support/servers.ts";
 const PORTABLE = { environment: { ZEROHOP_IO: "portable" } };
 const NO_DESCRIPTORS = `for (const kind of [process.binding("pipe_wrap").Pipe, process.binding("tcp_wrap").TCP])
   Object.defineProperty(kind.prototype, "fd", { get: () => -1 });`;
+const NO_METHOD = `process.binding("tcp_wrap").TCP.prototype.useUserBuffer = undefined;`;
 const NO_BINDING = "delete process.binding;";
 
 function connect(port: number): Promise<Connection> {
@@ -21,6 +22,7 @@ const preloading = (source: string) =>
 
 for (const [what, NODE_OPTIONS] of Object.entries({
   "without descriptors": preloading(NO_DESCRIPTORS),
+  "whose sockets lack a method": preloading(NO_METHOD),
   "without bindings": preloading(NO_BINDING),
   "that throws at deprecated bindings": "--pending-deprecation --throw-deprecation",
 })) {

@@ -12,6 +12,12 @@ type Probe = {
 };
 type TcpBinding = { TCP: new (type: number) => Probe; constants: { SERVER: number } };
 
+/** The private methods that the fast path calls on handles. */
+const STREAM_METHODS = [
+  ...["close", "open", "readStart", "readStop", "shutdown", "unref"],
+  ...["useUserBuffer", "writeBuffer", "writeLatin1String"],
+];
+const TCP_METHODS = ["getpeername", "getsockname", "setKeepAlive", "setNoDelay"];
 const SETTINGS: readonly string[] = ["auto", "io_uring", "aio", "libuv", "portable"];
 
 export function ioSetting(): string {
@@ -36,8 +42,11 @@ export function ioSettingError(): string | null {
 function hasDescriptors(): boolean {
   if (process.platform === "win32") return false;
   try {
-    binding("pipe_wrap");
+    const { Pipe } = binding("pipe_wrap") as { Pipe: { prototype: object } };
     const { TCP, constants } = binding("tcp_wrap") as TcpBinding;
+    const has = ({ prototype }: { prototype: object }, methods: readonly string[]): boolean =>
+      methods.every((name) => typeof Reflect.get(prototype, name) === "function");
+    if (!has(TCP, [...STREAM_METHODS, ...TCP_METHODS]) || !has(Pipe, STREAM_METHODS)) return false;
     const probe = new TCP(constants.SERVER);
     // Only a successful bind shows whether handles expose descriptors. If it fails, assume they do.
     const lacksOne = probe.bind("127.0.0.1", 0, 0) === 0 && !(probe.fd >= 0);
