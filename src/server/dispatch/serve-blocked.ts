@@ -159,8 +159,12 @@ export class Serving {
     const { waiters } = store;
     const spec = WAITING[waiters.commandOf(p)]!;
     const { destination, isWrite, putBack } = spec;
-    if (!spec.isReady(db, db.find(key.args, 1))) return PASSED_OVER;
+    const record = db.find(key.args, 1);
+    if (!spec.isReady(db, record)) return PASSED_OVER;
     waiters.load(p, args);
+    // Its other keys can have something new only if they are ready too.
+    const isLastReady = key === store.ready.at(-1) && waiters.keysOf(p) > 1;
+    if (isLastReady && spec.mayTake?.(db, record, args, reply) === false) return PASSED_OVER;
     this.first = waiters.firstKeyOf(p);
     this.count = keys.lockAll(key, args, this.first, waiters.keysOf(p), spec.hasIds === true);
     const id = waiters.idOf(p);
