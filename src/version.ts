@@ -2,7 +2,7 @@
 import { PACKAGE_VERSION } from "./package-version.ts";
 
 export const VERSION: string = PACKAGE_VERSION;
-/** The Redis whose commands and replies we have. */
-export const COMMANDS_VERSION = "8.8";
-/** What INFO and HELLO report. */
-export const REDIS_VERSION = "7.4.2";
+/** The Redis whose commands and replies we have, and which INFO and HELLO report. */
+export const REDIS_VERSION = "8.8.0";
+/** The Redis whose errors of search and whose snapshots we have, unless a version is set. */
+export const FORMATS_VERSION = "7.4.2";

@@ -177,15 +177,15 @@ test("a rewrite that cannot write the manifest fails, and the log goes on", () =
   assert.equal(server.ask("INCR", "old"), "3");
 });
 
-test("a stored library that wants a later Redis names the directive that makes it load", () => {
+test("a stored library that wants another Redis names the directive that makes it load", () => {
   const { server } = single();
-  const library = `#!lua name=late
-    if redis.REDIS_VERSION_NUM < 0x80000 then unsupported() end
+  const library = `#!lua name=early
+    if redis.REDIS_VERSION_NUM >= 0x80000 then unsupported() end
     redis.register_function('f', function() return 1 end)`;
   const problem = loadLibrary(server.node!.servers[0]!.context, Buffer.from(library));
   assert.match(problem!, /reported-redis-version/);
-  const later = single({ "reported-redis-version": "8.0.0" }).server;
-  assert.equal(loadLibrary(later.node!.servers[0]!.context, Buffer.from(library)), null);
+  const earlier = single({ "reported-redis-version": "7.4.2" }).server;
+  assert.equal(loadLibrary(earlier.node!.servers[0]!.context, Buffer.from(library)), null);
 });
 
 test("a stored library may read Valkey's constants", () => {

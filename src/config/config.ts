@@ -7,10 +7,12 @@
  * threads hold the same values after the same changes, and a CONFIG SET happens whole or not at
  * all.
  */
+
 import { assert } from "../base/assert.ts";
 import { cString, lowerText } from "../base/bytes.ts";
 import { globMatchText } from "../base/glob.ts";
 import { SHARDS_MAX, SHARDS_PER_THREAD, THREADS_MAX } from "../limits.ts";
+import { FORMATS_VERSION } from "../version.ts";
 import { type Directive, type ParseContext, parseWords, refusal } from "./directive.ts";
 import type { DirectiveName } from "./directive-name.ts";
 import { affordableThreads, leastShards } from "./heap-limit.ts";
@@ -115,6 +117,9 @@ export class Config {
   target: Target | null = null;
   /** The version of Redis that INFO, HELLO and scripts show. */
   redisVersion = "";
+  /** The Redis whose error texts search has, and the one that a snapshot names as its writer. */
+  errorsVersion: string = FORMATS_VERSION;
+  snapshotVersion: string = FORMATS_VERSION;
   /** Set if the server presents itself as Valkey. */
   valkeyVersion: string | undefined;
 
@@ -350,6 +355,9 @@ export class Config {
     this.target = parseTarget(this.text("target"));
     const shown = this.#hasOwnVersion ? null : this.target;
     this.redisVersion = (shown && redisVersionOf(shown)) ?? this.text("reported-redis-version");
+    const isChosen = this.#hasOwnVersion || (shown !== null && redisVersionOf(shown) !== undefined);
+    this.errorsVersion = isChosen ? this.redisVersion : FORMATS_VERSION;
+    this.snapshotVersion = this.#hasOwnVersion ? this.redisVersion : FORMATS_VERSION;
     this.valkeyVersion = shown === null ? undefined : valkeyVersionOf(shown);
   }
 

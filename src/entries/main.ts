@@ -2,12 +2,11 @@
 /** The `zerohop` executable: picks a bundle by the first word, and loads only that one. */
 import { fileURLToPath } from "node:url";
 import { loadCached } from "../env/code-cache.ts";
-import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
+import { REDIS_VERSION, VERSION } from "../version.ts";
 
 type Program = { main(words: readonly string[], name: string): Promise<void> };
 
-const SPEAKS = `the commands of Redis ${COMMANDS_VERSION}, reported as ${REDIS_VERSION}`;
-const HELP = `ZeroHop, a server with ${SPEAKS}.
+const HELP = `ZeroHop, a server with the commands of Redis ${REDIS_VERSION}.
 
   zerohop [FILE] [--NAME VALUE ...]     start a server; FILE is a redis.conf, NAME a directive
   zerohop run [--dir DIR] -- COMMAND    run a program with a server in REDIS_URL

@@ -71,7 +71,7 @@ import { SAMPLE_MS, Scaler } from "../server/threads/scaling/scaler.ts";
 import { SHUFFLE_MS, Shuffler } from "../server/threads/scaling/shuffler.ts";
 import { type Chunks, firstChunk, type SharedState } from "../server/threads/shared-state.ts";
 import { fillSlots, ownerNodes } from "../topology/shard-owners.ts";
-import { COMMANDS_VERSION, REDIS_VERSION, VERSION } from "../version.ts";
+import { REDIS_VERSION, VERSION } from "../version.ts";
 
 /** The other bundles of the package, by file name. */
 export type Bundles = {
@@ -384,10 +384,6 @@ function logStart(supervisor: Supervisor, config: Config, warnings: readonly str
   supervisor.log(
     "notice",
     `ZeroHop ${VERSION} (Redis ${REDIS_VERSION}), ${threadsOf(config)} threads, ${config.shards} shards`,
-  );
-  supervisor.log(
-    "notice",
-    `The commands are those of Redis ${COMMANDS_VERSION}, reported as ${REDIS_VERSION}`,
   );
   for (const warning of warnings) if (warning !== "") supervisor.log("warning", warning);
   if (config.text("requirepass") !== "" && config.text("aclfile") !== "") {

@@ -25,7 +25,7 @@ import {
   type SharedState,
 } from "../server/threads/shared-state.ts";
 import { loadOrMakeNodeId } from "../topology/identity-file.ts";
-import { REDIS_VERSION, VERSION } from "../version.ts";
+import { VERSION } from "../version.ts";
 import { checkLogIsRead, folderManifest } from "./folder-log.ts";
 import { StartError } from "./start-error.ts";
 
@@ -78,7 +78,6 @@ export function bootstrap(config: Config, host: NodeHost): Bootstrapped {
   });
   const status = (known: HostStatus): ServerStatus => ({
     version: VERSION,
-    redisVersion: REDIS_VERSION,
     runId,
     nodeId,
     startedMs,

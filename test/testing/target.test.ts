@@ -116,8 +116,8 @@ test("scripts and transactions are refused the same", async (t) => {
 });
 
 test("reported-redis-version wins, even at its default", async (t) => {
-  const { say } = await serving(t, "redis-6.2", { reportedRedisVersion: "7.4.2" });
-  assert.match(await say("INFO server"), /redis_version:7\.4\.2/);
+  const { say } = await serving(t, "redis-6.2", { reportedRedisVersion: "8.8.0" });
+  assert.match(await say("INFO server"), /redis_version:8\.8\.0/);
 });
 
 test("an unknown word lists the known ones", () =>
@@ -183,7 +183,7 @@ test("package.json sets it for test servers, and the variable and an option over
         await apart.stop();
         process.env.ZEROHOP_TARGET = "redis-7.0";
         assert.equal(await version(new Redis(7003)), "7.0.0");
-        assert.equal(await version(new Redis(await startServer({ target: "" }))), "7.4.2");
+        assert.equal(await version(new Redis(await startServer({ target: "" }))), "8.8.0");
       })();`,
   });
   await project.run(["--import", "zerohop/register", "--import", "zerohop/setup", "all.cjs"]);
@@ -237,7 +237,7 @@ test("package.json sets directives, apart from the target, and options override 
   const run = ["../../node_modules/zerohop/dist/main.js", "run", "--redirect", process.execPath];
   assert.equal(
     await project.run([...run, "../show.cjs"], 0, "app/plain"),
-    "7.4.2 allkeys-lru 10\n",
+    "8.8.0 allkeys-lru 10\n",
   );
   for (const wrong of [{ maxmemry: 1 }, { maxmemory: "much" }, { port: 1 }, { dir: "." }, ["hz"]]) {
     project.write({ "app/package.json": manifest(wrong) });

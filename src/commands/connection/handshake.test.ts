@@ -9,7 +9,7 @@ const WRONGPASS = "-WRONGPASS invalid username-password pair or user is disabled
 function helloOf(id: number, proto: number, mode: string): string {
   const head = proto === 3 ? "%7\r\n" : "*14\r\n";
   return (
-    `${head}$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n7.4.2\r\n` +
+    `${head}$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.8.0\r\n` +
     `$5\r\nproto\r\n:${proto}\r\n$2\r\nid\r\n:${id}\r\n$4\r\nmode\r\n$${mode.length}\r\n${mode}\r\n` +
     "$4\r\nrole\r\n$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n"
   );

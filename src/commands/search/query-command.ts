@@ -183,11 +183,11 @@ export function queryCommand(
 export const noSuchIndex: (name: string) => string = dataErrorAbout("", ": no such index");
 export const UNKNOWN_INDEX: string = dataError("Unknown index name");
 
-/** Clients choose the text to look for by the reported version. `old` is that of Redis Stack. */
+/** Most clients look for `old`, the text of Redis Stack. A few go by the reported version. */
 export function unknownIndex(
   name: string,
   { server }: Pick<Session, "server">,
   old: string = UNKNOWN_INDEX,
 ): string {
-  return Number.parseInt(server.config.redisVersion, 10) >= 8 ? noSuchIndex(name) : old;
+  return Number.parseInt(server.config.errorsVersion, 10) >= 8 ? noSuchIndex(name) : old;
 }

@@ -105,10 +105,10 @@ describe("LOLWUT", () => {
 
   test("shows the version, and pictures of the size that is asked for", () => {
     for (const call of ["LOLWUT", "LOLWUT foo", "LOLWUT VERSION", "LOLWUT VERSION 7 x"]) {
-      assert.equal(client.say(call), "$17\r\nRedis ver. 7.4.2\n\r\n", call);
+      assert.equal(client.say(call), "$17\r\nRedis ver. 8.8.0\n\r\n", call);
     }
     const lines = client.text("LOLWUT VERSION 5 20 4 3").split("\n");
-    assert.equal(lines.at(-2), "Georg Nees - schotter, plotter on paper, 1968. Redis ver. 7.4.2");
+    assert.equal(lines.at(-2), "Georg Nees - schotter, plotter on paper, 1968. Redis ver. 8.8.0");
     // 20 columns are 40 dots; a square has 9, three of them and the margins 31 dots in 8 rows.
     const rows = lines.slice(0, -3);
     assert.equal(rows.length, 8);

@@ -39,9 +39,9 @@ export function newRdbWriter(store: Store): RdbWriter {
  * must be locked.
  */
 export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean): void {
-  const { status, services, store } = context;
+  const { services, store } = context;
   writeFileHead(to, store.rdbFormat.version);
-  writeAuxField(to, "redis-ver", status.redisVersion);
+  writeAuxField(to, "redis-ver", context.config.snapshotVersion);
   writeAuxField(to, "redis-bits", "64");
   writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
   writeAuxField(to, "used-mem", String(store.heap.usedUnits() * 8));
