@@ -165,9 +165,7 @@ export class Changes {
     store.changes++;
     const last = store.shardOf(this.db.lastVisibleSlot);
     const tracked = store.control[shardRow(last) + S_TRACKED]!;
-    // As in Redis, a swap sends no invalidation.
-    if (tracked !== 0 && other === null)
-      store.tracker?.changedAll(store.shardOf(this.db.firstVisibleSlot), last);
+    if (tracked !== 0) store.tracker?.changedAll(store.shardOf(this.db.firstVisibleSlot), last);
     for (let shard = store.shardOf(this.db.firstVisibleSlot); shard <= last; shard++) {
       if (this.index === 0) outdateIndexes(store.control, shard);
       if ((store.control[shardRow(shard) + S_INTEREST]! & INTEREST_KEYS) === 0) continue;

@@ -255,13 +255,8 @@ export class Parser {
    */
   private takeLine(chunk: Uint8Array, start: number, end: number): number {
     const multibulk = this.state !== INLINE;
-    // Redis never sees the end of a request's first line after a zero byte.
-    const isFirst = this.state !== BULK_LINE;
     const wasCut =
-      multibulk &&
-      !(isFirst && this.zeroAt >= 0) &&
-      this.lineBytes > 0 &&
-      this.buffer[this.used + this.lineBytes - 1] === CR;
+      multibulk && this.lineBytes > 0 && this.buffer[this.used + this.lineBytes - 1] === CR;
     if (wasCut) {
       if (start === end) return -1;
       this.lineBytes--;
@@ -272,7 +267,6 @@ export class Parser {
     for (; at < end && chunk[at] !== stop; at++) {
       if (chunk[at] === 0 && this.zeroAt < 0) this.zeroAt = at;
     }
-    if (isFirst && this.zeroAt >= 0) at = end;
     this.scanned += at - start;
     const found = at < end;
     const keep = found && (!multibulk || at + 1 < end) ? at : found ? at + 1 : at;
@@ -372,6 +366,7 @@ export class Parser {
 
   private inlineDone(from: number, length: number): number {
     const b = this.buffer;
+    if (this.zeroAt >= 0) return this.fail("NUL byte in inline request");
     const end = length > 0 && b[from + length - 1] === CR ? from + length - 1 : from + length;
     // Splitting never makes text longer, so the words may take the place of the line.
     if (!splitInline(b, from, end, this.args)) return this.fail("unbalanced quotes in request");

@@ -31,6 +31,7 @@ export const ALLOWED: readonly Allowed[] = [
     path: "docs.arguments*",
     reason: "it has the options of Valkey too",
   },
+  { commands: ["client|reply"], path: "info.flags", reason: "later versions refuse it in MULTI" },
   { commands: ["cluster|replicate"], path: "info.arity", reason: "NO ONE of Valkey" },
   { commands: ["module|loadex"], path: "docs.arguments[2]*", reason: "no module can be loaded" },
   {

@@ -24,7 +24,7 @@ const WORDS: Readonly<Record<string, readonly string[]>> = {
 const CALLS = `ARSET K I V,ARSET K I V V V,ARMSET K I V I V I V,ARINSERT K V,ARINSERT K V V V
 ARRING K N V,ARRING K N V V V V,ARRING K 8 V V,ARSEEK K I,ARDEL K I I,ARDELRANGE K I I,ARGET K I
 ARMGET K I I,ARGETRANGE K I I,ARSCAN K I I,ARSCAN K I I LIMIT N,ARCOUNT K,ARLEN K,ARNEXT K
-ARLASTITEMS K N,ARLASTITEMS K N REV,AROP K I I O,AROP K 0 40 O,AROP K I I MATCH V,COPY a b REPLACE
+AROP K I I O,AROP K 0 40 O,AROP K I I MATCH V,COPY a b REPLACE
 ARGREP K - + RE R P,ARGREP K I I EXACT V MATCH V P,ARGREP K + - GLOB a* RE R P P,OBJECT ENCODING K
 ARGREP K - + MATCH V LIMIT N,TYPE K`.split(/[,\n]/);
 
@@ -91,6 +91,19 @@ describe("arrays", needs("redis-8"), () => {
         ...Array.from({ length: 6 }, () => `${random.chance(0.1) ? 0.5 : integer()}`),
       ],
       ...["SUM", "MIN", "MAX"].map((name) => ["AROP", "a", 0, 5, name]),
+    ]);
+    await compare(await connect(2), calls.flat(), seed);
+  });
+
+  // With gaps, Redis 8.8 drops elements: see `fixed-upstream.test.ts`.
+  test("the last items of an array without gaps", async () => {
+    const seed = testSeed(15_875);
+    const random = new Random(seed);
+    const calls = Array.from({ length: 200 }, () => [
+      random.chance(0.1) ? ["DEL", "a"] : ["ARRING", "a", 8, random.below(100)],
+      ["ARINSERT", "b", random.below(100)],
+      ["ARLASTITEMS", random.pick(WORDS["K"]!), random.pick(WORDS["N"]!)],
+      ["ARLASTITEMS", random.pick(WORDS["K"]!), random.pick(WORDS["N"]!), "REV"],
     ]);
     await compare(await connect(2), calls.flat(), seed);
   });

@@ -186,22 +186,6 @@ const SCENES: Readonly<Record<string, Scene>> = {
     await stage.say(stage.watcher, "CLIENT UNBLOCK <one> ERROR");
     await stage.answers(stage.one, 2);
   },
-  "CLIENT REPLY in a transaction": async (stage) => {
-    const [off, on, skip] = ["CLIENT REPLY OFF", "CLIENT REPLY ON", "CLIENT REPLY SKIP"];
-    // Replies that follow the transaction complete its array.
-    for (const [answers, ...lines] of [
-      [5, "MULTI", "INCR n", off, "EXEC", on, "PING"],
-      [7, "MULTI", off, "INCR n", on, "INCR n", "EXEC", "PING", "PING", "PING"],
-      [3, off, "MULTI", "INCR n", on, "INCR n", "EXEC", "PING"],
-      [3, off, "MULTI", on, off, "INCR n", "EXEC", on, "PING"],
-      [2, off, "MULTI", on, "NONSENSE", "EXEC", on, "PING"],
-      [5, "MULTI", skip, "INCR n", "EXEC", "INCR n", "INCR n", "PING"],
-      [4, "MULTI", "INCR n", skip, "EXEC", "INCR n", "INCR n"],
-    ] as const) {
-      stage.send(stage.one, ...lines);
-      await stage.answers(stage.one, answers);
-    }
-  },
   "CLIENT PAUSE": async (stage) => {
     await stage.say(stage.watcher, "CLIENT PAUSE 1000000 WRITE");
     stage.send(stage.one, "WAIT 1 20", "WAIT 1 0", "SET k v");

@@ -4,6 +4,7 @@ import { claimObjects } from "../../base/working-memory.ts";
 import type { StoreContext } from "../../keyspace/context.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { makeValue } from "../../keyspace/values/large-value.ts";
+import { ARRAY_RANGE_MAX } from "../../limits.ts";
 import { OOM, SYNTAX_ERROR, wrongArity } from "../../protocol/errors.ts";
 import { ARRAY } from "../../structures/record.ts";
 import { int, key, multiple, opt, str, token } from "../core/grammar.ts";
@@ -195,8 +196,12 @@ export const ARLASTITEMS: CommandSpec = {
     const head = headOrReply(db, db.findRead(args, 1), reply);
     if (head === NO_ARRAY) return;
     const { store } = db;
-    const latest = backFrom(store, head, positionOf(store, head));
-    const length = Math.min(wanted, countOf(store, head));
+    const [size, position] = [lengthOf(store, head), positionOf(store, head)];
+    const length = Math.min(wanted, Number(size));
+    if (length > Math.max(ARRAY_RANGE_MAX, countOf(store, head)))
+      return reply.error(`ERR count exceeds maximum of ${ARRAY_RANGE_MAX} items`);
+    const isPastEnd = position > size;
+    const latest = backFrom(store, head, isPastEnd ? 0 : position);
     const elements = Array.from({ length }, () => latest.next().value);
     if (args.count === 3) elements.reverse();
     reply.array(length);

@@ -59,7 +59,7 @@ export const CLIENT_REPLY: CommandSpec = {
   since: "3.2.0",
   complexity: "O(1)",
   summary: "Turns replies on this connection on or off, or skips the next one.",
-  flags: ["noscript", "loading", "stale"],
+  flags: ["noscript", "loading", "stale", "no_multi"],
   args: [oneOf("action", token("ON"), token("OFF"), token("SKIP"))],
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {

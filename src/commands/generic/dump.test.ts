@@ -138,8 +138,8 @@ for (const shards of SHARD_COUNTS) {
       assert.deepEqual(t.takeEvents(), ["del a"]);
       assert.equal(t.call("DBSIZE"), integer(0));
       t.call("SET", "a", "1");
-      assert.equal(t.call("RESTORE", "a", "9223372036854775807", ten, "REPLACE"), OK);
-      assert.equal(t.call("EXISTS", "a"), integer(0));
+      assert.match(t.call("RESTORE", "a", "9223372036854775807", ten, "REPLACE"), /invalid expire/);
+      assert.equal(t.call("DEL", "a"), integer(1));
       // The nearest double to this is 2^63, which no reply can hold.
       assert.equal(t.call("RESTORE", "a", "9223372036854775807", ten, "ABSTTL"), OK);
       assert.equal(t.call("PEXPIRETIME", "a"), ":9223372036854774784\r\n");

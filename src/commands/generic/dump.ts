@@ -22,7 +22,7 @@ import {
 } from "../../keyspace/values/loaded-value.ts";
 import { EXPIRY_MS_MAX } from "../../limits.ts";
 import { statIndex } from "../../observe/counters.ts";
-import { BUSYKEY, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
+import { BUSYKEY, invalidExpire, OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { versionOfType } from "../../rdb/file.ts";
 import { isPayload, payloadVersion, RdbReader, typeInVersion } from "../../rdb/reader.ts";
@@ -160,7 +160,7 @@ function failed(reply: Reply, text: string): null {
   return null;
 }
 
-/** Converts argument 2 to Unix ms, 0 for no TTL; NaN after an error reply. */
+/** Converts argument 2 to Unix ms, 0 for no TTL, Infinity for an overflow; NaN after an error. */
 function expiryOrReply(db: Database, args: Args, isAbsolute: boolean, reply: Reply): number {
   if (!int64OrReply(args, TTL, reply)) return Number.NaN;
   const { hi, lo } = int64;
@@ -170,9 +170,7 @@ function expiryOrReply(db: Database, args: Args, isAbsolute: boolean, reply: Rep
   }
   if ((hi === 0 && lo === 0) || isAbsolute) return expiryMs(hi, lo);
   fromNumber(db.store.now);
-  // As in Redis, a sum beyond 2^63 wraps around, to a time long past.
-  if (!addInt64(hi, lo, int64.hi, int64.lo)) return 1;
-  return expiryMs(int64.hi, int64.lo);
+  return addInt64(hi, lo, int64.hi, int64.lo) ? expiryMs(int64.hi, int64.lo) : Infinity;
 }
 
 function expiryMs(hi: number, lo: number): number {
@@ -235,6 +233,12 @@ function restore(db: Database, args: Args, reply: Reply): void {
   }
   const expiry = expiryOrReply(db, args, options.isAbsolute, reply);
   if (Number.isNaN(expiry) || !loadOrReply(db, args, reply)) return;
+  // A bad payload is reported first.
+  if (expiry === Infinity) {
+    dropLoaded(db, db.store.shardOf(args.slot[1]!), loaded);
+    reply.error(invalidExpire("restore"));
+    return;
+  }
   if (expiry !== NO_EXPIRY_MS && expiry <= db.store.now) {
     dropLoaded(db, db.store.shardOf(args.slot[1]!), loaded);
     if (old !== 0) {

@@ -50,7 +50,7 @@ function orZero(score: number): number {
 }
 
 function weighted(aggregate: Aggregate, score: number, weight: number): number {
-  return aggregate === "COUNT" ? weight : score * weight;
+  return aggregate === "COUNT" ? weight : orZero(score * weight);
 }
 
 function aggregated(aggregate: Aggregate, score: number, other: number): number {
@@ -69,7 +69,7 @@ export function unite(db: Database, sources: readonly Source[], aggregate: Aggre
     const isFirst = union.count === 0;
     const members = membersOf(db, p);
     while (members.next(member)) {
-      const score = orZero(weighted(aggregate, members.score(), weight));
+      const score = weighted(aggregate, members.score(), weight);
       const number = isFirst ? -1 : union.find(member);
       if (number < 0) union.add(member, score);
       else union.setScore(number, aggregated(aggregate, union.scoreOf(number), score));
@@ -91,7 +91,7 @@ function eachCommon(
   const members = membersOf(db, smallest.p);
   while (members.next(member)) {
     const own = members.score();
-    let score = orZero(weighted(aggregate, own, smallest.weight));
+    let score = weighted(aggregate, own, smallest.weight);
     const isCommon = others.every(({ p, weight }) => {
       const other = p === smallest.p ? own : scoreIn(db, p, member);
       if (Number.isNaN(other)) return false;

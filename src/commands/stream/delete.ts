@@ -72,7 +72,7 @@ function deleteEntries(db: Database, args: Args, acknowledges: boolean, reply: R
   for (let i = first; i < first + count; i++) {
     isId(args, i, id);
     if (acknowledges && !references.acknowledge(group, id)) reply.integer(MISSING);
-    else if (!references.release(policy, id)) reply.integer(STILL_NEEDED);
+    else if (!references.release(policy, id) && references.has(id)) reply.integer(STILL_NEEDED);
     else reply.integer(references.delete(id) || acknowledges ? DELETED : MISSING);
   }
   db.writer.settle(args.slot[1]!, head, before);

@@ -10,6 +10,7 @@ import { replyId, StreamEntries } from "./entries.ts";
 import {
   IdList,
   type Names,
+  propagateAck,
   propagateClaim,
   propagateConsumer,
   propagateProgress,
@@ -34,6 +35,7 @@ import {
   isIdle,
   pendingAfter,
   pendingFrom,
+  removePending,
   setDelivery,
 } from "./pending-entries.ts";
 import { readWith } from "./progress.ts";
@@ -46,6 +48,7 @@ const last = new StreamId();
 last.toLast();
 const ids = new IdList();
 const idle = new IdList();
+const deleted = new IdList();
 
 /** Finds or creates the consumer that is making the request. Returns 0 if out of memory. */
 export function askingConsumer(
@@ -119,10 +122,12 @@ export function deliver(
   let outcome: ReturnType<typeof deliver> = consumer === 0 ? "full" : "served";
   ids.clear();
   idle.clear();
+  deleted.clear();
   if (options.after === null && consumer !== 0) {
     const mayClaim = options.claimMs >= 0;
     if (mayClaim && !indexByTime(db, db.store.shardOf(slot), group)) outcome = "full";
-    else if (mayClaim) findIdle(db, head, group, options.claimMs, options.count, idle);
+    else if (mayClaim) findIdle(db, head, group, options.claimMs, options.count);
+    if (deleted.count > 0) forgetDeleted(db, args, names, head, group);
     if (outcome === "served" && idle.count === 0 && !toNew(db, head, group)) outcome = "nothing";
   }
   if (outcome === "served") {
@@ -152,26 +157,33 @@ function toNew(db: Database, head: number, group: number): boolean {
   return entries.next();
 }
 
-/** Lists up to `count` idle entries (0: all), oldest first, using the group's time index. */
-function findIdle(
-  db: Database,
-  head: number,
-  group: number,
-  idleMs: number,
-  count: number,
-  into: IdList,
-): void {
+/**
+ * Lists up to `count` idle entries (0: all) in `idle`, oldest first, using the group's time index.
+ * Those on the way that the stream lacks go to `deleted`.
+ */
+function findIdle(db: Database, head: number, group: number, idleMs: number, count: number): void {
   const { heap, stampMs } = db.store;
   const { idTree } = db.store.ordered;
   const root = valueWord(heap, group, V_BY_TIME);
-  for (let n = 0; n < idTree.total(root) && (count === 0 || into.count < count); n++) {
+  for (let n = 0; n < idTree.total(root) && (count === 0 || idle.count < count); n++) {
     idTree.seek(root, n);
     const pending = idTree.item();
     if (!isIdle(heap, pending, stampMs, idleMs)) return;
     from.readItem(heap, pending);
     entries.begin(db, head, from, from);
-    if (entries.next()) into.add(from);
+    (entries.next() ? idle : deleted).add(from);
   }
+}
+
+/** Removes the entries of `deleted` from the pending list, as XAUTOCLAIM does. */
+function forgetDeleted(db: Database, args: Args, names: Names, head: number, group: number): void {
+  const shard = db.store.shardOf(args.slot[names.key]!);
+  for (let n = 0; n < deleted.count; n++) {
+    deleted.read(n, from);
+    removePending(db, shard, head, group, findPending(db, group, from));
+  }
+  propagateAck(db, args, names, deleted);
+  db.changes.streamGroups("", args, names.key, deleted.count);
 }
 
 /** The earliest Unix time at which `findIdle` will find an entry, if the group does not change. */

@@ -88,6 +88,17 @@ export function propagateClaim(
   if (isQuiet) words.text("JUSTID");
 }
 
+export function propagateAck(db: Database, args: Args, names: Names, ids: IdList): void {
+  const words = db.store.effects?.command("XACK", 3 + ids.count);
+  if (words === undefined) return;
+  propagateArgument(words, args, names.key);
+  propagateArgument(words, args, names.group);
+  for (let i = 0; i < ids.count; i++) {
+    ids.read(i, id);
+    propagateId(words);
+  }
+}
+
 /** Propagates a group's last delivered ID and entries-read counter. */
 export function propagateProgress(db: Database, args: Args, names: Names, group: number): void {
   const { effects, heap } = db.store;

@@ -97,6 +97,11 @@ export class References {
     return true;
   }
 
+  has(id: StreamId): boolean {
+    entries.begin(this.#db, this.#head, id, id);
+    return entries.next();
+  }
+
   /** Like XDEL of one ID, but the caller updates the first ID. False if there is no such entry. */
   delete(id: StreamId): boolean {
     if (!deleteById(this.#db, this.#shard, this.#head, id)) return false;

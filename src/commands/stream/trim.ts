@@ -226,8 +226,8 @@ export function trim(db: Database, args: Args, head: number, options: TrimOption
 }
 
 /**
- * Like `trim`, for DELREF and ACKED, but propagates its own changes. It selects the same blocks,
- * and continues past entries that must stay.
+ * Like `trim`, for DELREF and ACKED, but propagates its own changes. It continues past entries
+ * that must stay.
  */
 function trimReferenced(db: Database, args: Args, head: number, options: TrimOptions): number {
   const { effects, heap } = db.store;
@@ -249,7 +249,8 @@ function trimReferenced(db: Database, args: Args, head: number, options: TrimOpt
       const live = blockWord(heap, block, B_LIVE);
       lastIdOf(heap, block, blockEnd);
       if (isLastBlock || (limit > 0 && before - left + live > limit)) break;
-      isLastBlock = strategy === "id" ? blockEnd.compare(minId) >= 0 : left - live < length;
+      // Redis 8.8 logs the request as it came, and stops at this block even if its entries stay.
+      isLastBlock = db.store.isApplying && strategy === "length" && left - live < length;
     }
     from.copy(entries.id);
     if (!references.release(options.policy!, from)) {

@@ -4,8 +4,7 @@
  *
  *   - the mode after a command applies to its own reply, so ON answers and OFF does not;
  *   - any request consumes a SKIP, even an empty one, a refused one or another SKIP;
- *   - OFF overrides SKIP; RESET ends OFF, but its own reply can be skipped;
- *   - a transaction loses only the replies of the commands that ran muted, so its array can be cut.
+ *   - OFF overrides SKIP; RESET ends OFF, but its own reply can be skipped.
  */
 import type { ReplySetting } from "../../commands/core/session.ts";
 
@@ -15,12 +14,10 @@ export type ReplyMode = {
   isOff: boolean;
   skips: boolean;
   skipsNext: boolean;
-  /** The current request is an EXEC that has discarded the muted parts of its reply itself. */
-  isTrimmed: boolean;
 };
 
 export function newReplyMode(): ReplyMode {
-  return { isMuted: false, isOff: false, skips: false, skipsNext: false, isTrimmed: false };
+  return { isMuted: false, isOff: false, skips: false, skipsNext: false };
 }
 
 export function replyModeAfterReset({ skips }: ReplyMode): ReplyMode {
@@ -38,7 +35,6 @@ export function setReplyMode(mode: ReplyMode, setting: ReplySetting): void {
     return;
   }
   mode.isOff = setting === "off";
-  mode.isTrimmed = false;
   if (setting === "on") mode.skips = false;
   mode.isMuted = mode.isOff || mode.skips;
 }
@@ -47,6 +43,5 @@ export function setReplyMode(mode: ReplyMode, setting: ReplySetting): void {
 export function advanceReplyMode(mode: ReplyMode): void {
   mode.skips = mode.skipsNext;
   mode.skipsNext = false;
-  mode.isTrimmed = false;
   mode.isMuted = mode.isOff || mode.skips;
 }

@@ -48,7 +48,7 @@ export class SessionWaits {
 
   hold(): (write: (reply: Reply) => void) => void {
     const { session } = this;
-    if (session.isNested) return this.holdInExec();
+    if (session.isNested) return session.transaction.hold(session.server.reply);
     this.set("reply");
     session.hasAfterRequestWork = true;
     return (write) => {
@@ -62,18 +62,6 @@ export class SessionWaits {
       session.server.store.needsCommit = false;
       this.answer(write);
     };
-  }
-
-  private holdInExec(): (write: (reply: Reply) => void) => void {
-    const { server, state, transaction } = this.session;
-    const fill = transaction.hold(server.reply);
-    if (!state.replies.isMuted) return fill;
-    return (write) =>
-      fill((reply) => {
-        const mark = reply.length;
-        write(reply);
-        reply.truncate(mark);
-      });
   }
 
   /** Sends a deferred reply and resumes. */

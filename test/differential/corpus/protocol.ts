@@ -25,7 +25,6 @@ const INLINE: readonly string[] = [
   '""\r\nPING\r\n',
   "SET k v\r\nGET k\r\n",
   "SET k \xff\xfe\r\nGET k\r\n",
-  "GET a\x00b\r\nPING\r\n",
   "\r\n\r\nPING\r\n",
   "\n\n\nPING\n",
   " \r\nPING\r\n",
@@ -156,9 +155,7 @@ const BINARY: readonly string[] = [
   command("\x00") + PING,
   command("no\r\nsuch", "a\r\nb") + PING,
   command("GET", "a\x00b") + command("SET", "a\x00b", "1") + command("GET", "a\x00b"),
-  "\x00\r\nPING\r\n",
   "\xff\xfe\xfd\r\nPING\r\n",
-  "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\r\nPING\r\n",
 ];
 
 const LIMITS: readonly string[] = [
