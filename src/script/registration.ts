@@ -16,6 +16,7 @@ import type { Script } from "../server/scripts.ts";
 import { confinementOf, UNCONFINED } from "./confinement.ts";
 import { noteOnError } from "./lacked-names.ts";
 import { parseLibraryHead, problemOfName } from "./library-head.ts";
+import { keepsState } from "./library-state.ts";
 import { errorText, globalsOf, logFunction, type RedisCalls, raise } from "./redis-library.ts";
 import { FLAGS, KEY_LOCKING } from "./shebang.ts";
 
@@ -110,10 +111,11 @@ export class Registration {
     const functions = this.run(() => this.full.call(this.full.compile(code, SOURCE), []));
     const { commands, threads } = this.context;
     const locking = threads > 1 ? confinementOf(code, commands, "library") : UNCONFINED;
+    const traits = { ...locking, keepsState: threads > 1 && keepsState(code) };
     return {
       name,
       text,
-      functions: [...functions.values()].map((one) => ({ ...one, ...locking })),
+      functions: [...functions.values()].map((one) => ({ ...one, ...traits })),
     };
   }
 

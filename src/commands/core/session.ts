@@ -96,10 +96,10 @@ export type Session = {
   hold(): (write: (reply: Reply) => void) => void;
   /** Adds a listening client's pending pushes to its replies. */
   writeEvents?(reply: Reply): void;
+  /** For a connection: see `server/session/first-thread.ts`. */
+  moveToFirstThread?(): Whereabouts;
   /** Set for a connection, which the remedies for a shortage of memory apply to. */
   readonly isConnection?: true;
-  /** Within EXEC: discards the reply from `mark` on, if CLIENT REPLY has muted the session. */
-  trimMuted?(reply: Reply, mark: number): void;
   /** The client connected to `sentinel-port`. */
   readonly isSentinel?: boolean;
   /** The options from REPLCONF; null before the first. */
@@ -165,6 +165,9 @@ export type Block = {
   ended?(): void;
 };
 
+/** The request may run here; it must be parked until its session has moved; or that cannot move. */
+export type Whereabouts = "settled" | "moving" | "tied";
+
 /** Work that needs a shard's lock, and found it busy. */
 export type LeftOver = { readonly shard: number; run(): void };
 
@@ -226,7 +229,6 @@ export type ServerStatus = {
   /** The kernel's score before `oom-score-adj` was applied at the start; null if it was not. */
   readonly oomScoreBefore: number | null;
   readonly version: string;
-  readonly redisVersion: string;
   readonly runId: string;
   readonly nodeId: string;
   readonly startedMs: number;

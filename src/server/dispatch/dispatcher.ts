@@ -567,6 +567,7 @@ export class Dispatcher implements ShardsHost {
 
   private runByLocks(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const locks = command.locks;
+    if (command.traits.tiesToThread && this.scripts.movesFirst(session, command)) return PARKED;
     if (locks === LOCKS_NONE) {
       if (command.changesSubscriptions)
         return this.changeSubscriptions(session, command, args, reply);

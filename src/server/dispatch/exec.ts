@@ -29,12 +29,13 @@ import {
   shardOfWatch,
 } from "../../commands/transactions/watch.ts";
 import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
-import { H_HELD } from "../../memory/layout.ts";
+import { H_HELD, H_STATEFUL_LIBRARIES } from "../../memory/layout.ts";
 import { ADMITTED, LATER, type MemoryVerdict, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import type { CallCounts } from "./call-counts.ts";
+import { awayFromLibrary } from "./library-thread.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import {
   isForKeys,
@@ -115,6 +116,18 @@ export class Exec {
     return bits;
   }
 
+  private callsStatefulLibrary(transaction: Transaction): boolean {
+    const { context, engine } = this.parts;
+    if (context.store.control[H_STATEFUL_LIBRARIES] === 0) return false;
+    for (let index = 0; index < transaction.count; index++) {
+      const command = this.commandOf(transaction, index);
+      if (!command.name.startsWith("fcall")) continue;
+      const found = engine.find(command, transaction.request(index), false);
+      if (typeof found !== "string" && found.keepsState) return true;
+    }
+    return false;
+  }
+
   run(session: Session, command: Command, reply: Reply): Outcome {
     const { transaction } = session;
     this.parts.counts.hasRunQueue = false;
@@ -128,6 +141,8 @@ export class Exec {
       return DONE;
     }
     const { context, host, locked, locks, nested, serving } = this.parts;
+    const away = this.callsStatefulLibrary(transaction) ? awayFromLibrary(session) : null;
+    if (away !== null) return away;
     const orders = this.ordersOf(transaction);
     if (orders !== null) {
       endTransaction(session);
@@ -287,9 +302,7 @@ export class Exec {
       return;
     }
     this.parts.counts.hasRunQueue = true;
-    const start = reply.length;
     reply.array(transaction.count);
-    session.trimMuted?.(reply, start);
     session.isNested = true;
     store.effects?.open();
     let changesLibraries = false;
@@ -303,9 +316,7 @@ export class Exec {
         changesLibraries = true;
         context.services.functions.beginChanges();
       }
-      const mark = reply.length;
       host.runNested(session, command, transaction.request(index), reply);
-      session.trimMuted?.(reply, mark);
     }
     if (changesLibraries) context.services.functions.endChanges();
     context.mustFinish = false;

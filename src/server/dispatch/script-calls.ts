@@ -25,7 +25,7 @@ import {
   FLAG_WRITE,
 } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
-import { H_HELD, H_LIBRARIES, H_SCRIPTS } from "../../memory/layout.ts";
+import { H_HELD, H_LIBRARIES, H_SCRIPTS, H_STATEFUL_LIBRARIES } from "../../memory/layout.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -35,6 +35,7 @@ import type { CallCounts } from "./call-counts.ts";
 import { ForfeitedScript } from "./forfeited-script.ts";
 import { STALE } from "./gate.ts";
 import { groupRefusal } from "./group-check.ts";
+import { awayFromLibrary } from "./library-thread.ts";
 import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
@@ -125,6 +126,8 @@ export class ScriptCalls implements ScriptCaller {
     // No script starts during a runaway script, or runaway scripts could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
       return locked.wait(session, command, reply, 0);
+    const away = script.keepsState ? awayFromLibrary(session) : null;
+    if (away !== null) return away;
     const verdict = memory.admitScript(args);
     if (verdict === LATER) return PARKED;
     locks.wantNone();
@@ -171,6 +174,16 @@ export class ScriptCalls implements ScriptCaller {
     if (context.store.ready.length > 0) serving.run(-1);
     locks.release();
     return DONE;
+  }
+
+  /**
+   * True if a command that ties its session to the thread must wait for a move: the session could
+   * not call a library that keeps state afterwards. In RESP2, a subscriber calls none.
+   */
+  movesFirst(session: Session, command: Command): boolean {
+    if (this.parts.context.store.control[H_STATEFUL_LIBRARIES] === 0) return false;
+    if (session.isNested || (command.changesSubscriptions && session.proto === 2)) return false;
+    return session.moveToFirstThread?.() === "moving";
   }
 
   /**
@@ -263,8 +276,6 @@ export class ScriptCalls implements ScriptCaller {
       reply.error(refusal);
       return;
     }
-    // Pin a function's caller to this thread, since each thread has its own library variables.
-    if (script.isFunction && !session.isApplying) context.clients.moves.pin(session.row);
     this.session = session;
     this.isReadOnly = isReadCommand || flags?.has("no-writes") === true;
     this.hasWritten = false;

@@ -13,7 +13,7 @@ import type { TrackingOptions } from "../../commands/core/hosts/connection.ts";
 import { listeningBytes, Subscriptions } from "../../commands/core/hosts/pubsub.ts";
 import type { ReplicaOptions } from "../../commands/core/hosts/replication.ts";
 import type { SessionUser } from "../../commands/core/hosts/server.ts";
-import type { Block, ReplySetting, Session } from "../../commands/core/session.ts";
+import type { Block, ReplySetting, Session, Whereabouts } from "../../commands/core/session.ts";
 import { Transaction } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
@@ -243,6 +243,10 @@ export class ClientSession
     return this.state.isAuthenticated;
   }
 
+  moveToFirstThread(): Whereabouts {
+    return this.host.moveToFirstThread(this);
+  }
+
   setMoveOrder(order: MoveOrder | null): void {
     this.moveOrder = order;
     this.findAfterRequestWork();
@@ -339,18 +343,12 @@ export class ClientSession
     }
     this.streamEvents?.heard?.();
     if (this.waitsFor !== "nothing") return false;
-    if (this.isMuted && !this.hasPushed && !this.state.replies.isTrimmed) reply.truncate(mark);
+    if (this.isMuted && !this.hasPushed) reply.truncate(mark);
     if (this.isListening) this.writePushes(reply);
     advanceReplyMode(this.state.replies);
     this.output.limitReply();
     this.findAfterRequestWork();
     return this.moveOrder === null || !this.host.stopToMove(this);
-  }
-
-  trimMuted(reply: Reply, mark: number): void {
-    if (!this.isMuted) return;
-    reply.truncate(mark);
-    this.state.replies.isTrimmed = true;
   }
 
   writeEvents(reply: Reply): void {

@@ -83,7 +83,8 @@ type Arrival = {
 /** False if the client is tied to this thread, possibly for long. */
 export function mayMove(session: ClientSession): boolean {
   return (
-    session.phase === "open" &&
+    // The destination reads the end of the input again.
+    (session.phase === "open" || session.phase === "peerEnded") &&
     session.link.detach !== undefined &&
     !session.isListening &&
     !session.isStream &&

@@ -9,6 +9,7 @@ import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { APPLICATION } from "../../commands/connection/client-names.ts";
 import type { ClientPlace, ClientsHost, Popped } from "../../commands/core/hosts/connection.ts";
+import type { Whereabouts } from "../../commands/core/session.ts";
 import type { Link } from "../../env/env.ts";
 import { MAIL_KILL, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
@@ -29,6 +30,7 @@ import { BlockedSessions } from "./blocked.ts";
 import { BusyResponder } from "./busy-responder.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
+import { moveToFirstThread } from "./first-thread.ts";
 import { HeldReplies } from "./held-replies.ts";
 import { closeKilled } from "./lifecycle.ts";
 import { MemoryPressure } from "./memory-pressure.ts";
@@ -367,6 +369,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   stopToMove(session: ClientSession): boolean {
     return this.shedding.stopToMove(session);
+  }
+
+  moveToFirstThread(session: ClientSession): Whereabouts {
+    return moveToFirstThread(session, this.moves, this.host);
   }
 
   parked(session: ClientSession): void {

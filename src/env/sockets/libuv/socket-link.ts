@@ -260,7 +260,7 @@ export class SocketLink implements Link {
 
   detach(): readonly Uint8Array[] | null {
     const isQuiet = !this.isWriting && !this.isDelivering && !this.isEnding;
-    if (!isQuiet || this.state !== "open" || this.input === "ended") return null;
+    if (!isQuiet || this.state !== "open") return null;
     this.pause();
     return [];
   }

@@ -249,7 +249,7 @@ export class RingLink implements StartableLink {
   }
 
   detach(): readonly Uint8Array[] | null {
-    if (this.isDelivering || this.input === "ended") return null;
+    if (this.isDelivering) return null;
     const { input } = this;
     this.pause();
     this.flush();
