@@ -156,6 +156,23 @@ test("finds a race behind a pause that is longer than waitMs, also on a rare pat
   );
 });
 
+test("lets pauses overlap, as those behind a broken lock", async (t) => {
+  const { a, b, server } = await start(t);
+  let balance = 0;
+  const deposit = (redis: Redis) => async () => {
+    while (await redis.exists("lock")) await delay(1);
+    await redis.set("lock", 1);
+    balance = (await delay(50, balance)) + 1;
+    await redis.del("lock");
+  };
+  const options = { ...PATIENT, beforeEach: () => (balance = 0), maxInterruptions: 0 };
+  for (const only of [undefined, "together"])
+    await assert.rejects(
+      server.tryRaces([a, b].map(deposit), () => balance === 2, { ...options, only }),
+      /only: "together"/,
+    );
+});
+
 test("parts requests that wait together, but not a transaction", async (t) => {
   const { a, b, server, store } = await start(t);
   store.rpush("menu", "tea");
@@ -179,6 +196,10 @@ test("is not exhaustive where real time decides an order", async (t) => {
     "a pause without end": [() => signal.promise, () => b.get("k").then(() => signal.resolve())],
     "a timeout": [() => a.blpop("list", 50), () => b.rpush("list", 1)],
     "a short expiry": [() => a.set("k", 1, "PX", 10), () => b.get("k")],
+    "a pause beside a subscriber": [
+      () => a.subscribe("c").then(() => delay(5)),
+      () => b.publish("c", "m"),
+    ],
   };
   const beforeEach = () => (signal = Promise.withResolvers());
   const options = { ...PATIENT, beforeEach, maxInterruptions: 9, waitMs: 20 };

@@ -368,6 +368,11 @@ export class ClientTap implements RequestTap {
     return { commands: batch.commands, output };
   }
 
+  /** Whether a client subscribes, tracks keys or monitors. */
+  get hasListeners(): boolean {
+    return this.#clients().some(([client]) => client.isListening);
+  }
+
   /** Whether a fault keeps some client from its replies. */
   get holdsOutput(): boolean {
     return this.#orders.isCutOff || this.#clients().some(([, { gate }]) => gate?.isHolding);

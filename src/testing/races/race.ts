@@ -38,13 +38,21 @@ export type Option = {
 };
 export type Choice = { readonly taken: Option; readonly options: readonly Option[] };
 
-type Step = Option & { readonly isIdle?: boolean; take(): void };
+/** In the order `TOGETHER`, the step with the least `turn` comes next. */
+type Step = Option & { readonly isIdle?: boolean; readonly turn?: number; take(): void };
+
+/**
+ * The order in which all actors start at once, their connections take turns, and no pause is waited
+ * out. Waiting hides no order of requests, but keeps the code within two pauses from overlapping.
+ */
+export const TOGETHER = "together";
 
 /** Handshakes are not held, so they alone can keep the clients from being quiet. */
 const NOISE_MS = 250;
 /** Requests that outlive their actors get so many steps. They may be those of an endless loop. */
 const LATE_STEPS_MAX = 50;
 const WAIT = "w";
+const NO_TURN = 2 ** 31;
 
 export class Race {
   readonly choices: Choice[] = [];
@@ -65,8 +73,12 @@ export class Race {
   #wait: Facts["wait"] = "none";
   #hasYieldedToTime = false;
   #isStopped = false;
+  readonly #order: readonly string[];
+  readonly isTogether: boolean;
 
-  constructor(trial: Trial, plan: Plan) {
+  constructor(trial: Trial, plan: Plan, order: readonly string[]) {
+    this.isTogether = order[0] === TOGETHER;
+    this.#order = this.isTogether ? [] : order;
     this.#trial = trial;
     this.#plan = plan;
     this.#actors = plan.actors.map(([name], at) => new Actor(name, plan.pauses, plan.habits[at]));
@@ -76,6 +88,10 @@ export class Race {
   /** A line for each step so far. */
   get story(): string[] {
     return this.#story.flatMap((lines) => lines());
+  }
+
+  get hasPauses(): boolean {
+    return this.#actors.some(({ hasPaused }) => hasPaused);
   }
 
   get hasCommands(): boolean {
@@ -94,7 +110,10 @@ export class Race {
     const isLoose = (actor: Actor): boolean =>
       actor.hasPaused && (actor.habits.connections.size > 1 || this.#shares(actor));
     const mayExpire = this.#expiries.shortestMs <= this.#plan.pauses.totalMs;
-    return this.#hasYieldedToTime || mayExpire || this.#actors.some(isLoose);
+    // A message can end a pause, which the race has waited out instead.
+    const mayWake =
+      this.hasPauses && tapsOf(this.#trial.subject.runners).some((tap) => tap.hasListeners);
+    return this.#hasYieldedToTime || mayExpire || mayWake || this.#actors.some(isLoose);
   }
 
   #shares(actor: Actor): boolean {
@@ -105,10 +124,11 @@ export class Race {
   }
 
   /**
-   * Takes the steps of `order`, and then interrupts no more. Resolves with the actors' results.
+   * Takes the steps of its order, and then interrupts no more. Resolves with the actors' results.
    * `progressed` is called while there is a step other than a wait or a poll.
    */
-  async run(order: readonly string[], progressed: () => void): Promise<unknown[]> {
+  async run(progressed: () => void): Promise<unknown[]> {
+    const order = this.#order;
     this.#trial.batching = "hold";
     for (let late = 0; !this.#isStopped;) {
       const wanted = this.followsOrder ? order[this.choices.length] : undefined;
@@ -118,6 +138,7 @@ export class Race {
         this.#hasYieldedToTime = true;
         break;
       }
+      if (this.isTogether) steps.sort((a, b) => (a.turn ?? NO_TURN) - (b.turn ?? NO_TURN));
       const step = steps.find(({ label }) => label === wanted) ?? steps[0]!;
       if (wanted !== undefined && wanted !== step.label) this.followsOrder = false;
       this.#take(step, steps);
@@ -163,7 +184,9 @@ export class Race {
       if (steps.some(({ isIdle }) => !isIdle)) progressed();
       const isOffered =
         wanted === undefined || wanted === WAIT || steps.some(({ label }) => label === wanted);
-      const states = this.#actors.map(({ pause }) => pause);
+      const states = this.#actors.map(({ pause }) =>
+        this.isTogether && pause === "lasting" ? "none" : pause,
+      );
       const { move } = caseOf({
         hasSteps: steps.length > 0,
         hasRunningActors: this.#actors.some(({ phase }) => phase === "running"),
@@ -273,7 +296,7 @@ export class Race {
         () => this.stop(),
       );
     };
-    return { label: `s${index + 1}`, interruptions, take };
+    return { label: `s${index + 1}`, interruptions, turn: -2, take };
   }
 
   #requestSteps(connection: Connection, cost: number, changes: number, mayPart: boolean): Step[] {
@@ -295,7 +318,7 @@ export class Race {
       };
     });
     const take = run(connection.senders.length);
-    return [{ label: `c${number}`, interruptions: cost, take }, ...parts];
+    return [{ label: `c${number}`, interruptions: cost, turn: connection.ranAt, take }, ...parts];
   }
 
   /** The clock moves, so a key never outlives one that has more time left. */

@@ -6,10 +6,17 @@
 import { warnApplication } from "../../env/log.ts";
 import { checkMs, TIMEOUT_MS } from "../faults/idle.ts";
 import { checkFields, checkPattern } from "../faults/selector.ts";
-import { checkCount, failureOf, type Subject, Trial, verdictOf } from "../faults/trial.ts";
+import {
+  checkCount,
+  type Failure,
+  failureOf,
+  type Subject,
+  Trial,
+  verdictOf,
+} from "../faults/trial.ts";
 import type { Actors, TriedRaces, TryRacesOptions } from "../types.ts";
 import { Pauses } from "./pauses.ts";
-import { type Choice, type Plan, Race } from "./race.ts";
+import { type Choice, type Plan, Race, TOGETHER } from "./race.ts";
 
 type Check = (results: never) => unknown;
 type RunRace = (plan: Plan, order: readonly string[]) => Promise<Race>;
@@ -81,7 +88,7 @@ async function search(run: RunRace, plan: Plan, options: TryRacesOptions): Promi
   const { maxInterruptions = INTERRUPTIONS_MAX, maxRuns = RUNS_MAX } = options;
   const frontier = new Frontier(maxInterruptions);
   const unrepeated: Order[] = [];
-  let [runs, dependsOnTime] = [0, false];
+  let [runs, dependsOnTime, hasPauses] = [0, false, false];
   for (; runs < maxRuns; runs++) {
     const order = frontier.take();
     if (order === undefined) break;
@@ -90,8 +97,10 @@ async function search(run: RunRace, plan: Plan, options: TryRacesOptions): Promi
       throw new Error("The actors send no command to this server when they run a second time");
     if (!race.followsOrder) unrepeated.push(order);
     dependsOnTime ||= race.dependsOnTime;
+    hasPauses ||= race.hasPauses;
     frontier.addAlternatives(race.choices);
   }
+  if (hasPauses && !plan.isShared && plan.actors.length > 1) await run(plan, [TOGETHER]);
   const { hasAll, left } = frontier;
   const missed = [...unrepeated, ...left];
   if (missed.length > 0) {
@@ -109,37 +118,49 @@ async function search(run: RunRace, plan: Plan, options: TryRacesOptions): Promi
   };
 }
 
-function reportOf({ choices, story }: Race): string {
+async function repeat(run: RunRace, plan: Plan, only: string): Promise<TriedRaces> {
+  const { followsOrder } = await run(plan, only.split(" "));
+  if (!followsOrder) throw new Error(`The actors cannot take the order "${only}"`);
+  return { runs: 1, interruptions: -1, leftOut: 0, exhaustive: false };
+}
+
+function reportOf({ choices, isTogether, story }: Race): string {
   const lines = story.slice(0, STEPS_SHOWN).map((line, at) => `  ${at + 1}. ${line}`);
   if (story.length > STEPS_SHOWN) lines.push(`  and ${story.length - STEPS_SHOWN} more steps`);
   // The race takes the first option by itself.
   const end = choices.findLastIndex(({ options, taken }) => taken !== options[0]) + 1;
-  const only = choices.slice(0, Math.max(end, 1)).map(({ taken }) => taken.label);
+  const only = isTogether
+    ? [TOGETHER]
+    : choices.slice(0, Math.max(end, 1)).map(({ taken }) => taken.label);
   return `\n${lines.join("\n")}\nRepeat this run by adding the option { only: "${only.join(" ")}" }`;
 }
 
-/** Resolves with a race that has passed, and rejects otherwise. */
+/** Resolves with the error of an actor or of the check, or null. Rejects if any code hangs. */
 async function runRace(
   trial: Trial,
   race: Race,
-  order: readonly string[],
   check: (results: unknown[]) => unknown,
   beforeEach: () => unknown = () => {},
-): Promise<Race> {
+): Promise<Error | null> {
+  const errorOf = (text: string, failure: Failure): Error => {
+    const error = failureOf(text, failure, reportOf(race));
+    if (failure.hangs) throw error;
+    return error;
+  };
   await trial.reset();
   const unprepared = await trial.attempt(() => beforeEach());
   if (unprepared !== null) throw failureOf("beforeEach fails", unprepared);
   await trial.settle(0);
   let results: unknown[] = [];
-  const failed = await trial.attempt(async (renew) => (results = await race.run(order, renew)));
+  const failed = await trial.attempt(async (renew) => (results = await race.run(renew)));
   race.stop();
   if (failed?.hangs === false) await trial.attempt(() => race.ended());
   await trial.settle(0);
-  if (failed !== null) throw failureOf("An actor fails", failed, reportOf(race));
+  if (failed !== null) return errorOf("An actor fails", failed);
   const refuted = await trial.attempt(() => verdictOf(() => check(results)));
-  if (refuted !== null) throw failureOf("The check fails", refuted, reportOf(race));
+  const error = refuted && errorOf("The check fails", refuted);
   await trial.settle(0);
-  return race;
+  return error;
 }
 
 function planOf(actors: Actors, options: TryRacesOptions): Plan {
@@ -152,7 +173,11 @@ function planOf(actors: Actors, options: TryRacesOptions): Plan {
   checkMs({ waitMs });
   const pattern = expire === false ? null : expire === true ? "*" : expire;
   checkPattern("expire", pattern ?? undefined);
-  if (only !== undefined && !/^[scx]\d+( [sx]\d+| c\d+(:\d+)?| w)*$/.test(only))
+  if (
+    only !== undefined &&
+    only !== TOGETHER &&
+    !/^[scx]\d+( [sx]\d+| c\d+(:\d+)?| w)*$/.test(only)
+  )
     throw new TypeError('only is an order that a failure has printed, as in "s1 c1 s2"');
   return {
     actors: named.map(([name, act], at) => [Array.isArray(actors) ? `actor ${at + 1}` : name, act]),
@@ -181,20 +206,24 @@ export async function tryRaces(
       ? sandbox.Array.from(results)
       : sandbox.Object.fromEntries(first.actors.map(([name], at) => [name, results[at]]));
   const checkAll = (results: unknown[]): unknown => check(shaped(results) as never);
+  /** Of a run that has not waited out a pause. Its order may not repeat, so it is the last resort. */
+  let hasty: Error | null = null;
   const run: RunRace = async (plan, order) => {
     for (;;) {
       const { limitMs } = plan.pauses;
-      const race = await runRace(trial, new Race(trial, plan), order, checkAll, options.beforeEach);
-      // The run has gone on without an actor whose pause a repeat will wait out.
-      if (!race.hasOverdue || plan.pauses.limitMs === limitMs) return race;
+      const race = new Race(trial, plan, order);
+      const error = await runRace(trial, race, checkAll, options.beforeEach);
+      if (race.hasOverdue && plan.pauses.limitMs > limitMs) hasty ??= error;
+      else if (error === null) return race;
+      else throw error;
     }
   };
   return await trial.conduct(async () => {
     // The first run also connects clients and loads scripts, so its steps are untypical.
     const plan = (await run(first, [])).learned;
-    if (options.only === undefined) return await search(run, plan, options);
-    const { followsOrder } = await run(plan, options.only.split(" "));
-    if (!followsOrder) throw new Error(`The actors cannot take the order "${options.only}"`);
-    return { runs: 1, interruptions: -1, leftOut: 0, exhaustive: false };
+    const { only } = options;
+    const tried = await (only === undefined ? search(run, plan, options) : repeat(run, plan, only));
+    if (hasty !== null) throw hasty;
+    return tried;
   });
 }
