@@ -20,6 +20,8 @@ type Pause = {
 
 /** A pause is ending once this share of its last length has passed. */
 const ENDING = 0.8;
+/** Two measurements of one pause can differ by so much. */
+const JITTER_MS = 10;
 
 export class Actor {
   readonly name: string;
@@ -52,11 +54,12 @@ export class Actor {
     return ms >= ENDING * (this.#pauses.lastMs(place) ?? Infinity) ? "ending" : "lasting";
   }
 
-  /** When its pause should end. */
-  get dueMs(): number {
-    if (this.#pause === null) return 0;
-    const { beganMs, place, wasOverdue } = this.#pause;
-    return wasOverdue ? Number.MAX_VALUE : beganMs + (this.#pauses.lastMs(place) ?? 0);
+  /** Negative if its pause should end before the other's. Similar ones end in their order. */
+  compareEnds(other: Actor): number {
+    const [own, its] = [this.#pause!, other.#pause!];
+    const longerMs = (this.#pauses.lastMs(own.place) ?? 0) - (this.#pauses.lastMs(its.place) ?? 0);
+    const laterMs = own.beganMs - its.beganMs + (Math.abs(longerMs) > JITTER_MS ? longerMs : 0);
+    return Number(own.wasOverdue) - Number(its.wasOverdue) || laterMs;
   }
 
   /** The race takes a step. True if the actor's pause is overdue. */
@@ -119,7 +122,7 @@ export function senderOf(
   connection: string,
   request: string,
 ): Actor | null {
-  const paused = actors.filter(({ isPaused }) => isPaused).sort((a, b) => a.dueMs - b.dueMs);
+  const paused = actors.filter(({ isPaused }) => isPaused).sort((a, b) => a.compareEnds(b));
   const signs: ((actor: Actor) => boolean)[] = [
     (actor) => actor.mayUse(connection),
     (actor) => actor.isExpectedToSend(request),

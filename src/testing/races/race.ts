@@ -218,7 +218,7 @@ export class Race {
         sender?.sends(connection.id, request);
         connection.senders.push(sender);
       }
-    for (const actor of this.#actors)
+    for (const actor of new Set([...(fresh?.prompted ?? []), ...this.#actors]))
       if (actor.followPause(fresh !== null) && this.#wait === "open") this.#wait = "met";
   }
 
