@@ -262,7 +262,7 @@ describe("call", () => {
     assert.deepEqual(store.call("MGET", "k", "x"), ["12.5", null]);
     assert.equal(store.call("PING"), "PONG");
     assert.deepEqual(store.call("CONFIG", "GET", "databases"), new Map([["databases", "16"]]));
-    assert.match(String(store.call("INFO", "server")), /redis_version:7\.4/);
+    assert.match(String(store.call("INFO", "server")), /redis_version:8\.8/);
     const [info] = store.call("COMMAND", "INFO", "get") as unknown[][];
     assert.deepEqual(info?.slice(0, 3), ["get", 2, ["readonly", "fast"]]);
     assert.deepEqual(

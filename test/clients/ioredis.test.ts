@@ -42,7 +42,7 @@ describe("ioredis Redis", () => {
       assert.equal(await redis.exists("key", "binary", "none"), 2);
       assert.equal(await redis.rename("key", "renamed"), "OK");
       assert.equal(await redis.type("renamed"), "string");
-      assert.match(await redis.info("server"), /redis_version:7\.4/);
+      assert.match(await redis.info("server"), /redis_version:8\.8/);
       const results = await redis
         .pipeline()
         .set("a", "1")

@@ -65,7 +65,7 @@ describe("node-redis createClient", () => {
       const found: string[] = [];
       for await (const keys of client.scanIterator({ COUNT: 1 })) found.push(...keys);
       assert.deepEqual([...new Set(found)].sort(), ["key", "n"]);
-      assert.match(await client.info("server"), /redis_version:7\.4/);
+      assert.match(await client.info("server"), /redis_version:8\.8/);
       assert.deepEqual({ ...(await client.configGet("timeout")) }, { timeout: "0" });
       assert.equal(await client.flushAll(), "OK");
       await client.close();

@@ -137,10 +137,10 @@ describe("redis-cli on a plain port", needs("redis-cli", "redis-server"), () => 
 
   test("HELLO 3 and INFO are shown", async () => {
     const info = await cli(subject.port, ["-3", "INFO", "server"]);
-    assert.match(info.stdout, /^# Server\r?\nredis_version:7\.4\.\d+/);
+    assert.match(info.stdout, /^# Server\r?\nredis_version:8\.8\.\d+/);
     assert.match(info.stdout, /redis_mode:standalone/);
     const hello = await cli(subject.port, ["-3", "HELLO"]);
-    assert.match(hello.stdout, /^server redis\nversion 7\.4\./);
+    assert.match(hello.stdout, /^server redis\nversion 8\.8\./);
   });
 
   test("--pipe loads a million bytes and counts the replies", async () => {

@@ -25,7 +25,7 @@ describe("features of Redis 8", needs("redis-8"), () => {
     const options = {
       threads: 2,
       "enable-debug-command": "yes",
-      "reported-redis-version": "8.8.0",
+      "reported-redis-version": "8.6.0",
     };
     servers = await Promise.all([
       startReference(),
@@ -37,11 +37,11 @@ describe("features of Redis 8", needs("redis-8"), () => {
   after(() => Promise.all(servers.map((server) => server.stop())));
 
   test("a directive sets the version that is reported", async () => {
-    assert.match(await say(ours, "INFO server"), /redis_version:8\.8\.0/);
-    assert.match(await say(ours, "HELLO 2"), /"8\.8\.0"/);
+    assert.match(await say(ours, "INFO server"), /redis_version:8\.6\.0/);
+    assert.match(await say(ours, "HELLO 2"), /"8\.6\.0"/);
     assert.equal(
       show((await ours.call("EVAL", "return redis.REDIS_VERSION", 0)).reply),
-      '$"8.8.0"',
+      '$"8.6.0"',
     );
   });
 

@@ -185,6 +185,6 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
   await checkFace(folder, tarball);
 
   const version = await runProgram(path.join(modules, ".bin", "zerohop"), ["--version"]);
-  assert.match(version.stdout, /^ZeroHop server v=\d+\.\d+\.\d+ redis=7\.4\.\d+ node=/);
+  assert.match(version.stdout, /^ZeroHop server v=\d+\.\d+\.\d+ redis=8\.8\.\d+ node=/);
   removeFolder(folder);
 });

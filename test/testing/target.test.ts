@@ -4,6 +4,7 @@ import { before, type TestContext, test } from "node:test";
 import { Queue, QueueEvents, Worker } from "bullmq";
 import { Cluster, Redis } from "ioredis";
 import { RateLimiterRedis } from "rate-limiter-flexible";
+import { open } from "../../src/entries/index.ts";
 import { startCluster } from "../../src/testing/cluster.ts";
 import { startServer } from "../../src/testing/server.ts";
 import type { ServerOptions } from "../../src/testing/types.ts";
@@ -118,6 +119,19 @@ test("scripts and transactions are refused the same", async (t) => {
 test("reported-redis-version wins, even at its default", async (t) => {
   const { say } = await serving(t, "redis-6.2", { reportedRedisVersion: "8.8.0" });
   assert.match(await say("INFO server"), /redis_version:8\.8\.0/);
+});
+
+test("errors of search and snapshots follow only a version that is set", async (t) => {
+  for (const [options, error, writer] of [
+    [{}, "Unknown index name", "7.4.2"],
+    [{ reportedRedisVersion: "8.8.0" }, "none: no such index", "8.8.0"],
+  ] as const) {
+    const { say } = await serving(t, "", options);
+    assert.match(await say("INFO server"), /redis_version:8\.8\.0/);
+    assert.equal(await say("FT.INFO none"), error);
+    using store = open(options);
+    assert.ok(store.snapshot().includes(`redis-ver\x05${writer}`));
+  }
 });
 
 test("an unknown word lists the known ones", () =>
