@@ -376,6 +376,7 @@ const TYPED: Record<keyof StoreOptions, true> = {
   dbfilename: true,
   dir: true,
   rdbcompression: true,
+  reportedRedisVersion: true,
   save: true,
   dynamicHz: true,
   enableDebugCommand: true,

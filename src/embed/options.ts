@@ -34,6 +34,7 @@ const ALSO: readonly string[] = [
   "protected-mode",
   "proto-max-bulk-len",
   "rdbcompression",
+  "reported-redis-version",
   "save",
   "shards",
   "tcp-backlog",

@@ -100,6 +100,7 @@ export type OtherOption =
   | "scopeFollow"
   | "dbfilename"
   | "rdbcompression"
+  | "reportedRedisVersion"
   | "unixsocketperm"
   | "tcpBacklog"
   | "tcpKeepalive"
