@@ -14,7 +14,8 @@ const directives = new Map<string, string>();
 for (let i = 0; i < words.length; i += 2) directives.set(words[i]!.slice(2), words[i + 1]!);
 const listen = `${directives.get("bind")}:${directives.get("port")}`;
 const primary = directives.get("replicaof")?.replace(" ", ":");
-for (const name of ["bind", "port", "threads", "replicaof", "repl-diskless-sync-delay"]) directives.delete(name);
+for (const name of ["bind", "port", "threads", "replicaof", "repl-diskless-sync-delay"])
+  directives.delete(name);
 const options = Object.fromEntries(
   [...directives].map(([name, value]) => [
     name.replace(/-(.)/g, (_, letter: string) => letter.toUpperCase()),

@@ -59,7 +59,8 @@ class GroupHandOver {
     if (delay !== null) group.transfer!.abort(`this member is stopping, and ${delay}`);
     const refusal = group.isMoving ? null : this.start(transfers);
     if (refusal === null) this.watch(done);
-    else if (this.mayHearOfCopy) this.parts.timers.after(POLL_MS, () => this.begin(transfers, done));
+    else if (this.mayHearOfCopy)
+      this.parts.timers.after(POLL_MS, () => this.begin(transfers, done));
     else done(refusal);
   }
 

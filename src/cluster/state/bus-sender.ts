@@ -208,7 +208,7 @@ function claimOf({ myself }: View): Claim {
   };
 }
 
-/** Some random nodes, plus those that may have failed, so that a majority agrees on that quickly. */
+/** Some random nodes, plus those that may have failed, so that a majority agrees quickly. */
 function chooseGossip(view: View, receiver: ClusterNode | null): GossipEntry[] {
   const { all, myself } = view.nodes;
   const wanted = Math.min(

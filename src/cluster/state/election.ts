@@ -378,8 +378,8 @@ export class Election {
   }
 
   /**
-   * True for the first attempt among nodes of ZeroHop, which break ties by ID. The primary must have
-   * been silent here too, since reports of its failure may be older than its last answers.
+   * True for the first attempt among nodes of ZeroHop, which break ties by ID. The primary must
+   * have been silent here too, since reports of its failure may be older than its last answers.
    */
   #isPrompt(primary: ClusterNode): boolean {
     const { nowMs, settings } = this.#view;

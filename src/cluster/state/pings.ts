@@ -53,7 +53,7 @@ export class Pings {
   }
 
   /**
-   * A voter's timeout runs from its first unanswered ping, which may be half a timeout away. So only
+   * A voter's timeout runs from its first unanswered ping, which may be half a timeout away. So
    * a replica watches its primary closely, and has the voters ping it when it falls silent.
    */
   #watch(primary: ClusterNode): void {
