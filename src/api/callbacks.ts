@@ -18,23 +18,6 @@ const LOOKALIKES: ReadonlyMap<string, number | "any"> = new Map<string, number |
   ["jsonArrInsert", "any"],
 ]);
 
-/**
- * By method and index: how many calls of `Array.from` or an iterator's `map` would pass that index
- * next. Several may be under way at once.
- */
-const nextIndexes = new Map<string, Map<number, number>>();
-
-/** Whether successive calls of a method have got 0, 1, 2, ... up to this value. */
-export function isNextIndex(name: string, value: unknown): boolean {
-  const counts = nextIndexes.get(name) ?? new Map<number, number>();
-  if (typeof value !== "number" || (value !== 0 && !counts.has(value))) return false;
-  const waiting = counts.get(value) ?? 0;
-  if (waiting > 1) counts.set(value, waiting - 1);
-  else counts.delete(value);
-  nextIndexes.set(name, counts.set(value + 1, (counts.get(value + 1) ?? 0) + 1));
-  return true;
-}
-
 /** Whether the last arguments are an item, its index or key, and the collection that holds it. */
 export function endsInCollection(args: readonly unknown[]): boolean {
   if (args.length < 3) return false;

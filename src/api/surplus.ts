@@ -1,6 +1,7 @@
 /** Refuses arguments that a method would ignore, as in `incr(key, 5)`. */
 import { ARITIES } from "./arities.ts";
-import { endsInCollection, isNextIndex, ownArguments } from "./callbacks.ts";
+import { endsInCollection, ownArguments } from "./callbacks.ts";
+import { isSignal } from "./signals.ts";
 
 /** The methods that run a command but have no codec, and the most arguments that each takes. */
 const OTHER_ARITIES: Readonly<Record<string, number>> = {
@@ -47,10 +48,9 @@ function isCallback(name: string, args: readonly unknown[], arity: number): bool
   // A hook or a listener gets a context or an event. In ioredis, `multi` takes a list of commands.
   if (arity === 0 && typeof last === "object" && name !== "multi") return true;
   // A stream's `map` passes `{ signal }`.
-  if (args.length === arity + 1 && Object.keys(Object(last)).join() === "signal") return true;
-  if (endsInCollection(args)) return true;
-  // An index follows an item.
-  return arity > 0 && args.length === arity + 1 && isNextIndex(name, last);
+  if (args.length === arity + 1 && Object.keys(Object(last)).join() === "signal")
+    return isSignal((last as { signal: unknown }).signal);
+  return endsInCollection(args);
 }
 
 /** Throws if an argument would be ignored. Call it before the method has any effect. */

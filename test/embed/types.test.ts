@@ -136,11 +136,7 @@ test("a surplus argument is refused and changes nothing, but those of a callback
   keys.map(store.ttl.bind(store));
   keys.map(store.hget.bind(store, "h"));
   new Set(keys).forEach(store.type, store);
-  Array.from(keys, store.strlen, store);
   loose["get"]!("a", undefined);
-  Array.from(keys, () => Array.from(keys, store.strlen));
-  const [one, other] = [keys.entries(), keys.entries()];
-  for (const [n, key] of one) for (const at of [n, other.next().value![0]]) loose["ttl"]!(key, at);
 
   store.set("n", "1");
   const multi = store.multi();
@@ -150,6 +146,12 @@ test("a surplus argument is refused and changes nothing, but those of a callback
       () => loose["mset"]!({ n: 2 }, { EX: 1 }),
       "mset() takes 1 argument, not 2; did you mean msetex()?",
     ],
+    ...[0, 1, 2].map((amount): [() => unknown, string] => [
+      () => loose["incr"]!("n", amount),
+      "incr() takes 1 argument, not 2; did you mean incrby()?",
+    ]),
+    [() => Array.from(keys, store.strlen), "strlen() takes 1 argument, not 2"],
+    [() => loose["ttl"]!("n", { signal: 2 }), "ttl() takes 1 argument, not 2"],
     [() => loose["flushdb"]!(0), "flushdb() takes 0 arguments, not 1"],
     [() => Reflect.apply(multi.flushdb, multi, [3]), "flushdb() takes 0 arguments, not 1"],
   ];
