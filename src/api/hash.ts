@@ -282,9 +282,7 @@ function hsetWords(key: Text, field: Value | ValuePairs, value?: Value, surplus?
   if (surplus !== undefined) {
     throw new TypeError("write several fields as in hset(key, { a: 1, b: 2 })");
   }
-  return value === undefined
-    ? [key, ...pairWords(field as ValuePairs)]
-    : [key, field as Text, value];
+  return value === undefined ? pairWords(field as ValuePairs, [key]) : [key, field as Text, value];
 }
 
 function fieldWords(key: Text, ...fields: Many<Value>): Word[] {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isAscii } from "node:buffer";
 import { test } from "node:test";
-import { Random, seedText, testSeed } from "../../test/support/random.ts";
+import { Random, seeded, seedText, testSeed } from "../../test/support/random.ts";
 import { ReplySplitter } from "../base/reply-splitter.ts";
 import { ReplyDecoder } from "./reply-decoder.ts";
 
@@ -79,6 +79,20 @@ function decodeAll(pieces: readonly Buffer[], asBuffers: boolean): unknown[] {
   }
   return values;
 }
+
+test("a double reads as Number reads its text", () => {
+  seeded(7, (random) => {
+    const digits = (count: number): string =>
+      Array.from({ length: count }, () => random.below(10)).join("");
+    for (let i = 0; i < 5000; i++) {
+      const fraction = random.chance(0.8) ? `.${digits(random.between(1, 14))}` : "";
+      const exponent = random.pick(["", "", "", "e-7", "e+21"]);
+      const text = random.pick(["", "-"]) + digits(random.between(1, 9)) + fraction + exponent;
+      const decoder = new ReplyDecoder(Error).open(Buffer.from(`,${text}\r\n`));
+      assert.equal(decoder.value(false), Number(text), text);
+    }
+  });
+});
 
 test("replies of every type give their values however they are cut, and share no memory", () => {
   const seed = testSeed(1);

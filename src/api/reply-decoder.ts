@@ -28,8 +28,10 @@ import {
 } from "../base/element-reader.ts";
 import { SHORT_TEXT_MAX, textOf } from "./text.ts";
 
+const CR = 13;
 const MINUS = 45;
 const LOWER_T = 116;
+const POINT = 46;
 const ZERO = 48;
 /** An integer with at most this many digits is always a safe number. */
 const SAFE_DIGITS = 15;
@@ -70,8 +72,38 @@ export class ReplyDecoder extends ElementReader {
 
   /** The next value, with Buffers for strings if `asBuffers`. */
   value(asBuffers: boolean): unknown {
+    const mark = this.bytes[this.at];
+    if (mark === INTEGER || mark === DOUBLE) return this.number();
     this.readLine();
     return this.mark === BULK ? this.bulk(0, asBuffers) : this.other(asBuffers);
+  }
+
+  /**
+   * Like `value`, for an integer or a double, in one pass. A short decimal is the quotient of two
+   * exact numbers, which rounds as parsing it does.
+   */
+  private number(): unknown {
+    const { bytes } = this;
+    const isNegative = bytes[this.at + 1] === MINUS;
+    const first = this.at + (isNegative ? 2 : 1);
+    let at = first;
+    let digits = 0;
+    let divisor = 0;
+    for (; ; at++) {
+      const digit = bytes[at]! - ZERO;
+      if (digit >= 0 && digit <= 9) {
+        digits = 10 * digits + digit;
+        divisor *= 10;
+      } else if (digit === POINT - ZERO && divisor === 0) divisor = 1;
+      else break;
+    }
+    if (bytes[at] !== CR || at - first > SAFE_DIGITS) {
+      this.readLine();
+      return this.other(false);
+    }
+    this.at = at + 2;
+    const value = divisor === 0 ? digits : digits / divisor;
+    return isNegative ? -value : value;
   }
 
   /** The next value, which is a map of strings, as an object without a prototype. */

@@ -273,8 +273,11 @@ export const SORTED_SET_CODECS: Codecs<SortedSetMethods> = {
   zadd: asText("ZADD", (key, scores, options: ZaddOptions = {}) => {
     checkOptions(options, ADD_OPTIONS, "zadd(key, { member: 1 }, { NX: true })");
     const words: Word[] = [key, ...flagsOf(options)];
-    const pairs = Symbol.iterator in scores ? scores : Object.entries(scores);
-    for (const pair of pairs as Iterable<readonly [Value, number]>) {
+    if (!(Symbol.iterator in scores)) {
+      for (const member of Object.keys(scores)) words.push(scores[member]!, member);
+      return words;
+    }
+    for (const pair of scores as Iterable<readonly [Value, number]>) {
       if (!Array.isArray(pair))
         throw new TypeError(`a pair is ${kindOf(pair)}: write zadd(key, [[member, score]])`);
       words.push(pair[1], pair[0]);

@@ -218,7 +218,8 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
     }
     if (IDMP !== undefined) words.push("IDMP", ...IDMP);
     if (IDMPAUTO !== undefined) words.push("IDMPAUTO", IDMPAUTO);
-    return [...words, options.ID ?? "*", ...pairWords(fields)];
+    words.push(options.ID ?? "*");
+    return pairWords(fields, words);
   }),
   xlen: asText("XLEN", (key) => [key]),
   xrange: asText("XRANGE", rangeWords("-", "+"), textEntries),

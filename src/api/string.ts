@@ -325,15 +325,20 @@ function getexWords(key: Text, options: GetexOptions): Word[] {
 }
 
 /** Flattens pairs into alternating names and values. */
-export function pairWords(pairs: ValuePairs): Value[] {
+export function pairWords(pairs: ValuePairs, words: Value[] = []): Value[] {
   if (typeof pairs !== "object" || pairs === null || ArrayBuffer.isView(pairs)) {
     throw new TypeError(`pairs are ${kindOf(pairs)}: an object, a Map or a list of [key, value]`);
   }
-  const words: Value[] = [];
-  const list = Symbol.iterator in pairs ? pairs : Object.entries(pairs);
-  for (const pair of list as Iterable<readonly [Value, Value]>) {
+  if (!(Symbol.iterator in pairs)) {
+    for (const name of Object.keys(pairs)) words.push(name, pairs[name]!);
+    return words;
+  }
+  const start = words.length;
+  for (const pair of pairs as Iterable<readonly [Value, Value]>) {
     if (!Array.isArray(pair) || pair.length !== 2) {
-      throw new TypeError(`pair ${words.length / 2 + 1} is ${kindOf(pair)}: write [key, value]`);
+      throw new TypeError(
+        `pair ${(words.length - start) / 2 + 1} is ${kindOf(pair)}: write [key, value]`,
+      );
     }
     words.push(pair[0], pair[1]);
   }

@@ -1,6 +1,7 @@
 /** Time series: numbers by their timestamps, in milliseconds. */
 import { asText, type Codecs } from "./codec.ts";
 import { listed } from "./filters.ts";
+import type { ReplyDecoder } from "./reply-decoder.ts";
 import type { Text, Word } from "./words.ts";
 
 export type DuplicatePolicy = "BLOCK" | "FIRST" | "LAST" | "MIN" | "MAX" | "SUM";
@@ -94,6 +95,17 @@ function sampleOf([timestamp, value]: Row): SeriesSample {
   return { timestamp, value };
 }
 
+/** Like `sampleOf` for each row, without an array for it. */
+function readSamples(reply: ReplyDecoder): SeriesSample[] {
+  reply.readValue();
+  const samples: SeriesSample[] = [];
+  for (let left = reply.count; left > 0; left--) {
+    reply.readValue();
+    samples.push({ timestamp: reply.value(false) as number, value: reply.value(false) as number });
+  }
+  return samples;
+}
+
 function valueWord(value: number): Word {
   return Number.isNaN(value) ? "nan" : value;
 }
@@ -119,11 +131,17 @@ export const TIME_SERIES_CODECS: Codecs<TimeSeriesMethods> = {
     (key) => [key],
     (row: Row | []) => (row.length === 0 ? null : sampleOf(row)),
   ),
-  tsRange: asText(
-    "TS.RANGE",
-    (key, from, to, options = {}) => [key, from, to, ...optionWords(options, RANGE_OPTIONS)],
-    (rows: Row[]) => rows.map(sampleOf),
-  ),
+  tsRange: {
+    ...asText(
+      "TS.RANGE",
+      (key: Text, from: Word, to: Word, options?: SeriesRangeOptions) =>
+        options === undefined
+          ? [key, from, to]
+          : [key, from, to, ...optionWords(options, RANGE_OPTIONS)],
+      (rows: Row[]) => rows.map(sampleOf),
+    ),
+    read: readSamples,
+  },
   tsMRange: asText(
     "TS.MRANGE",
     (from, to, filters, options = {}) => [

@@ -66,7 +66,7 @@ const SEARCH_OPTIONS = {
 } as const;
 
 function vectorWords(vector: Vector): Word[] {
-  return ["FP32", new Uint8Array(Float32Array.from(vector).buffer)];
+  return ["FP32", new Uint8Array(new Float32Array(vector).buffer)];
 }
 
 export const VECTOR_SET_CODECS: Codecs<VectorSetMethods> = {

@@ -167,7 +167,27 @@ export class ElementReader {
       if (head >= 0 && end <= bytes.length) {
         this.at = end;
         left--;
-      } else if (this.read()) left += this.children - (this.mark === ATTRIBUTES ? 0 : 1);
+        continue;
+      }
+      const { at } = this;
+      const mark = at + 4 <= bytes.length ? bytes[at]! : 0;
+      const digit = mark === ARRAY ? bytes[at + 1]! - ZERO : -1;
+      // Rows of numbers are the other common elements.
+      if (digit >= 0 && digit <= 9 && bytes[at + 2] === CR) {
+        this.at = at + 4;
+        left += digit - 1;
+        continue;
+      }
+      if (mark === INTEGER || mark === DOUBLE) {
+        let cr = at + 1;
+        while (cr + 1 < bytes.length && bytes[cr] !== CR) cr++;
+        if (cr + 1 < bytes.length && bytes[cr + 1] === LF) {
+          this.at = cr + 2;
+          left--;
+          continue;
+        }
+      }
+      if (this.read()) left += this.children - (this.mark === ATTRIBUTES ? 0 : 1);
       else break;
     }
     return left;
