@@ -184,9 +184,23 @@ export class Store extends Database {
     return this.subscriber.add("p", pattern, String, listener);
   }
 
+  psubscribeBuffer(
+    pattern: Text,
+    listener: (message: Buffer, channel: Buffer) => void,
+  ): () => void {
+    return this.subscriber.add("p", pattern, (bytes) => bytes, listener);
+  }
+
   /** Like `subscribe`, for a shard channel. */
   ssubscribe(channel: Text, listener: (message: string, channel: string) => void): () => void {
     return this.subscriber.add("s", channel, String, listener);
+  }
+
+  ssubscribeBuffer(
+    channel: Text,
+    listener: (message: Buffer, channel: Buffer) => void,
+  ): () => void {
+    return this.subscriber.add("s", channel, (bytes) => bytes, listener);
   }
 
   /** Returns a view of another database, which closes with this handle. */
