@@ -10,6 +10,8 @@ export type Codec<Args extends unknown[], Result> = {
   readonly encode: (...args: Args) => readonly Word[];
   /** Takes the RESP3 reply, with Maps for maps. */
   readonly decode: (reply: never, args: readonly unknown[]) => Result;
+  /** Whether `decode` and `read` look at the arguments. */
+  readonly needsArgs: boolean;
   /** Like `decode`, straight from the bytes of a reply that is no error. */
   readonly read: (decoder: ReplyDecoder, args: readonly unknown[]) => Result;
 };
@@ -43,7 +45,7 @@ function codecOf<Args extends unknown[], Result>(
 ): Codec<Args, Result> {
   const read = (decoder: ReplyDecoder, args: readonly unknown[]): Result =>
     decode(decoder.value(asBuffers) as never, args);
-  return { command, asBuffers, encode, decode, read };
+  return { command, asBuffers, encode, decode, needsArgs: decode.length > 1, read };
 }
 
 /** A method that returns text. Without `decode` it returns the reply as it is. */

@@ -25,7 +25,7 @@ import { STRING_CODECS, type StringMethods } from "./string.ts";
 import { withText } from "./text.ts";
 import { TIME_SERIES_CODECS, type TimeSeriesMethods } from "./time-series.ts";
 import { VECTOR_SET_CODECS, type VectorSetMethods } from "./vector-set.ts";
-import { checkWord, type Word } from "./words.ts";
+import { fixedWord, type Word } from "./words.ts";
 
 export interface Methods
   extends StringMethods,
@@ -91,20 +91,32 @@ export type PreparedCall = {
   readonly read: Reading;
 };
 
-/** Throws a TypeError for wrong arguments. */
-export function prepare(name: MethodName, given: readonly unknown[]): PreparedCall {
-  const args = ownArguments(name, given);
-  const { asBuffers, command, decode, encode, read } = CODECS[name];
-  const encoded = encode(...args);
-  const words = new Array<Word>(1 + encoded.length);
-  words[0] = command;
-  for (let i = 1; i < words.length; i++) checkWord((words[i] = encoded[i - 1]!), i);
-  return {
-    words,
-    asBuffers,
+type Preparer = (given: readonly unknown[]) => PreparedCall;
+
+const preparers = new Map<MethodName, Preparer>();
+
+function newPreparer(name: MethodName): Preparer {
+  const { asBuffers, command, decode, encode, needsArgs, read } = CODECS[name];
+  const decodersOf = (args: readonly unknown[]): Pick<PreparedCall, "decode" | "read"> => ({
     decode: (reply) => decode((asBuffers ? reply : withText(reply)) as never, args),
     read: (decoder) => read(decoder, args),
+  });
+  const shared = decodersOf([]);
+  return (given) => {
+    const args = ownArguments(name, given);
+    const encoded = encode(...args);
+    const words = new Array<Word>(1 + encoded.length);
+    words[0] = command;
+    for (let i = 1; i < words.length; i++) words[i] = fixedWord(encoded[i - 1], i);
+    const decoders = needsArgs ? decodersOf(args) : shared;
+    return { words, asBuffers, decode: decoders.decode, read: decoders.read };
   };
+}
+
+/** Throws a TypeError for wrong arguments. */
+export function prepare(name: MethodName, given: readonly unknown[]): PreparedCall {
+  const known = preparers.get(name);
+  return (known ?? preparers.set(name, newPreparer(name)).get(name)!)(given);
 }
 
 /** A call of any command, whose reply is returned as text. */

@@ -4,6 +4,7 @@
  * those names its results here.
  */
 import type { HsetexOptions } from "./hash.ts";
+import type { CallOptions } from "./signals.ts";
 import type { XaddOptions } from "./stream.ts";
 import type { MsetexOptions, ValuePairs } from "./string.ts";
 import type { Text, Value } from "./words.ts";
@@ -39,4 +40,18 @@ export interface RecordMethods<Count, Ok, Flag, Id> {
   msetex<T>(pairs: PairsOf<T>, options?: MsetexOptions): Flag;
   /** Appends an entry, and returns its ID. */
   xadd<T>(key: Text, fields: PairsOf<T>, options?: XaddOptions): Id;
+}
+
+/** The client's forms with a signal. */
+export interface AbortableRecordMethods {
+  hset<T extends Flat<T>>(key: Text, fields: T, options?: CallOptions): Promise<number>;
+  hsetex<T>(key: Text, fields: PairsOf<T>, options?: HsetexOptions & CallOptions): Promise<boolean>;
+  mset<T>(pairs: PairsOf<T>, options?: CallOptions): Promise<"OK">;
+  msetnx<T>(pairs: PairsOf<T>, options?: CallOptions): Promise<boolean>;
+  msetex<T>(pairs: PairsOf<T>, options?: MsetexOptions & CallOptions): Promise<boolean>;
+  xadd<T>(
+    key: Text,
+    fields: PairsOf<T>,
+    options?: XaddOptions & CallOptions,
+  ): Promise<string | null>;
 }

@@ -22,6 +22,25 @@ export function checkWord(word: unknown, index: number): void {
   throw wrongWord(word, index);
 }
 
+/**
+ * Like `checkWord`, for a call that is sent later or again. Returns a copy of bytes, since the
+ * caller may reuse them.
+ */
+export function fixedWord(word: unknown, index: number): Word {
+  if (typeof word === "string" || typeof word === "number" || typeof word === "bigint") return word;
+  if (!isUint8Array(word)) throw wrongWord(word, index);
+  const copy = Buffer.allocUnsafe(trueLength(word)!);
+  if (copy.length > 0) copy.set(word);
+  return copy;
+}
+
+/** Applies `fixedWord` to a whole command, in place. */
+export function fixedWords(words: Word[]): Word[] {
+  if (words.length === 0) throw new TypeError("a call needs the name of a command");
+  for (let i = 0; i < words.length; i++) words[i] = fixedWord(words[i], i);
+  return words;
+}
+
 export function wrongWord(word: unknown, index: number): TypeError {
   const kind = kindOf(word);
   if (index === 0) return new TypeError(`the command is ${kind}: write call("GET", key)`);
@@ -74,7 +93,11 @@ export function countedList(items: readonly Word[]): Word[] {
 }
 
 export function keyAndList(key: Text, ...items: Many<Word>): Word[] {
-  return [key, ...listOf(items)];
+  const list = listOf(items);
+  const words = new Array<Word>(1 + list.length);
+  words[0] = key;
+  for (let i = 0; i < list.length; i++) words[i + 1] = list[i]!;
+  return words;
 }
 
 /** A key, and a count if there is one. */
@@ -86,5 +109,11 @@ export function countedWords(key: Text, count?: number): Word[] {
 export function scriptWords(source: string, keys: readonly Text[], args: readonly Word[]): Word[] {
   if (!Array.isArray(keys) || !Array.isArray(args))
     throw new TypeError('keys and args are arrays: runScript(source, ["key"], [1])');
-  return ["EVAL", source, keys.length, ...keys, ...args];
+  const words = new Array<Word>(3 + keys.length + args.length);
+  words[0] = "EVAL";
+  words[1] = source;
+  words[2] = keys.length;
+  for (let i = 0; i < keys.length; i++) words[3 + i] = keys[i]!;
+  for (let i = 0; i < args.length; i++) words[3 + keys.length + i] = args[i]!;
+  return words;
 }

@@ -21,6 +21,8 @@ export type Info = {
   /** It changes the state of a connection, which others share. */
   readonly isStateful: boolean;
   readonly mayBlock: boolean;
+  /** It runs the application's code. */
+  readonly isScript: boolean;
 };
 
 const SPEC_NUMBERS = [
@@ -53,6 +55,10 @@ const PROOFS: ReadonlyMap<unknown, string> = new Map(
 const MAY_SKIP_WRITE = /^(?:[ep]xat|idmp|idmpauto)$/i;
 
 const ZERO = 48;
+const LOWER_CASE = 32;
+const LOWER_A = 97;
+const LOWER_D = 100;
+const LOWER_X = 120;
 
 function asText(word: Word | undefined): unknown {
   return typeof word === "object" ? Buffer.from(word) : word;
@@ -62,29 +68,44 @@ export function lowerWord(word: Word | undefined): string {
   return (typeof word === "string" ? word : String(asText(word))).toLowerCase();
 }
 
+export function commandName(words: Request): string {
+  return lowerWord(words[0]).toUpperCase();
+}
+
 function placeOf(keyword: string, words: Request, from: number): number {
   return words.findIndex((word, i) => i >= from && lowerWord(word) === keyword);
 }
 
-function addKeys(keys: Word[], spec: KeySpec, words: Request): void {
+/** Appends the keys of one specification to `keys`, or without that list returns the first. */
+function findKeys(spec: KeySpec, words: Request, keys: Word[] | null): Word | undefined {
   const { keystep, keyword } = spec;
   let first = spec.index;
   if (keyword !== undefined) first = placeOf(keyword, words, spec.startfrom) + 1;
-  if (!(first > 0 && keystep > 0)) return;
+  if (!(first > 0 && keystep > 0)) return undefined;
   const share = Math.floor((words.length - first) / Math.max(spec.limit, 1));
   let last = first + spec.lastkey + (spec.lastkey < 0 ? share : 0);
   if (spec.keynumidx >= 0) {
-    const count = Number(lowerWord(words[first + spec.keynumidx]));
+    const word = words[first + spec.keynumidx];
+    const count = typeof word === "number" ? word : Number(lowerWord(word));
     first += spec.firstkey;
     last = first + (count - 1) * keystep;
   }
+  if (keys === null) return first <= last ? words[first] : undefined;
   for (let at = first; at <= last && at < words.length; at += keystep) keys.push(words[at]!);
+  return undefined;
 }
 
 /** Appends the keys of a command to `keys`. */
 export function keysOf({ keySpecs }: Info, words: Request, keys: Word[] = []): Word[] {
-  for (const spec of keySpecs) addKeys(keys, spec, words);
+  for (const spec of keySpecs) findKeys(spec, words, keys);
   return keys;
+}
+
+export function firstKeyOf({ keySpecs }: Info, words: Request): Word | undefined {
+  let key: Word | undefined;
+  for (let i = 0; key === undefined && i < keySpecs.length; i++)
+    key = findKeys(keySpecs[i]!, words, null);
+  return key;
 }
 
 export function blocks({ mayBlock, name }: Info, words: Request): boolean {
@@ -125,7 +146,10 @@ export function timeoutIn({ name }: Info, words: Request): Timeout | null {
 export function provesWrite(words: Request, reply: ElementReader): boolean {
   const { bytes, mark, start } = reply;
   if (mark === ERROR || reply.isNil) return false;
-  const proof = PROOFS.get(words[0]) ?? PROOFS.get(lowerWord(words[0]).toUpperCase());
+  const [name] = words;
+  // Most names are in upper case already.
+  const isUpper = typeof name === "string" && name.charCodeAt(name.length - 1) < LOWER_A;
+  const proof = PROOFS.get(isUpper ? name : commandName(words));
   if (proof === "status" || proof === "id")
     return (proof === "id" || mark === STATUS) && !words.some(maySkipWrite);
   return proof === "count" ? mark === INTEGER && bytes[start]! > ZERO : proof !== undefined;
@@ -133,7 +157,10 @@ export function provesWrite(words: Request, reply: ElementReader): boolean {
 
 function maySkipWrite(word: Word, at: number): boolean {
   if (at < 2 || typeof word === "number" || typeof word === "bigint") return false;
-  return (word.length === 4 || word.length === 8) && MAY_SKIP_WRITE.test(String(asText(word)));
+  if (word.length !== 4 && word.length !== 8) return false;
+  // Most values fail at their second letter.
+  const letter = (typeof word === "string" ? word.charCodeAt(1) : word[1]!) | LOWER_CASE;
+  return (letter === LOWER_X || letter === LOWER_D) && MAY_SKIP_WRITE.test(String(asText(word)));
 }
 
 export function waitsForWrites({ name }: Info): boolean {
@@ -154,6 +181,7 @@ function infoOf(name: string, marks: ReadonlySet<string>, specs: readonly Fields
     isRead,
     mayWrite: marks.has("write") || !isHarmless,
     isStateful: STATEFUL.test(name),
+    isScript: /^(?:eval|evalsha|fcall)(?:_ro)?$/.test(name),
     mayBlock: marks.has("@blocking") || BLOCKING.test(name) || name.startsWith("xread"),
   };
 }

@@ -10,9 +10,9 @@ import {
   openSocket,
   type TlsOptions,
 } from "../env/sockets/client-socket.ts";
-import { RequestText } from "../protocol/request-text.ts";
 import { type ServerReply, treeOf } from "./reply-reader.ts";
-import { itemsOf, stringOf } from "./reply-values.ts";
+import { bytesOf, itemsOf } from "./reply-values.ts";
+import { RequestOutput } from "./request-output.ts";
 
 export type Word = string | Uint8Array | number | bigint;
 
@@ -24,6 +24,8 @@ export abstract class Waiting {
   /** The replies that are due. */
   left = 0;
   next: Waiting | null = null;
+  /** Where the requests begin in the connection's output, until that leaves. */
+  outputAt = 0;
   /** The callers of `answered` that wait for these requests. */
   watchers: (() => void)[] | null = null;
 
@@ -78,22 +80,26 @@ class Promised<Result> extends Waiting {
   }
 }
 
-/** More leaves at once, and a longer word is sent from where it is. */
+/** More leaves at once. */
 const OUTPUT_BYTES: number = 1 << 16;
+/** A longer word is sent from where it is, so its bytes must not change. */
+const LONG_BYTES: number = 1 << 14;
+/** Long words leave together, up to this size. */
+const BATCH_BYTES: number = 1 << 18;
 const CONNECT_MS = 10_000;
 const TICK_MS = 100;
 const SPARE_OUTPUTS_MAX = 8;
 const SETTLED = Promise.resolve();
 
 /** A connection has a buffer only until its turn's requests have left. */
-const spareOutputs: RequestText[] = [];
+const spareOutputs: RequestOutput[] = [];
 
 export class Connection {
   readonly place: Endpoint;
   /** Called with messages that answer no request. The next read overwrites their bytes. */
   onPush: (bytes: Buffer, start: number, end: number) => void = () => {};
   /** Called as the connection closes, unless `end` or `dismiss` has closed it. */
-  onLoss: (hadRequests: boolean) => void = () => {};
+  onLoss: (hadRequests: boolean, reason: Error) => void = () => {};
   /**
    * If set, a silent server does not close the connection. This is called instead, and the requests
    * then wait without a deadline and without keeping the process alive.
@@ -113,8 +119,10 @@ export class Connection {
   readonly ended: Promise<void>;
   private readonly socket: ClientSocket;
   private readonly replies: ReplySplitter = new ReplySplitter();
-  private output: RequestText | null = null;
+  private output: RequestOutput | null = null;
   private outputMs = 0;
+  /** The long words that the socket holds back. */
+  private batchBytes = 0;
   private first: Waiting | null = null;
   private last: Waiting | null = null;
   /** The first of those whose requests are all still in `output`. */
@@ -184,12 +192,35 @@ export class Connection {
     }
     if (!waiting.isProbe && this.first?.isProbe) [this.first.isProbe, this.silentMs] = [false, 0];
     this.unsent ??= waiting;
+    waiting.outputAt = this.output?.length ?? 0;
     for (let i = 0; i < requests.length; i++) this.send(requests[i]!);
     this.stopTicks ??= repeat(TICK_MS, () => this.tick());
     waiting.left = requests.length;
     if (this.last === null) this.first = waiting;
     else this.last.next = waiting;
     this.last = waiting;
+  }
+
+  /** Takes back requests of this turn, of which no byte has left. False if it is too late. */
+  withdraw(waiting: Waiting): boolean {
+    const { output } = this;
+    let unsent = this.unsent;
+    while (unsent !== null && unsent !== waiting) unsent = unsent.next;
+    if (unsent === null || output === null || !this.isOpen) return false;
+    const { next, outputAt, watchers } = waiting;
+    const end = next?.outputAt ?? output.length;
+    output.bytes.copyWithin(outputAt, end, output.length);
+    output.length -= end - outputAt;
+    for (let each = next; each !== null; each = each.next) each.outputAt -= end - outputAt;
+    let before: Waiting | null = null;
+    for (let each = this.first; each !== waiting; each = each!.next) before = each;
+    if (before === null) this.first = next;
+    else before.next = next;
+    if (next === null) this.last = before;
+    if (this.unsent === waiting) this.unsent = next;
+    if (before === null) for (const done of watchers ?? []) done();
+    else if (watchers !== null) before.watchers = [...(before.watchers ?? []), ...watchers];
+    return true;
   }
 
   /** Makes the requests so far fail if the server stays silent for `ms` from now on. */
@@ -210,20 +241,20 @@ export class Connection {
   send(words: readonly Word[]): void {
     const output = this.output ?? this.beginOutput();
     output.begin(words.length);
-    for (let i = 0; i < words.length; i++) {
+    for (let i = 0; (i = output.shortWords(words, i)) < words.length; i++) {
       const word = words[i]!;
       if (typeof word === "number" || typeof word === "bigint") output.text(`${word}`);
-      else if (word.length > OUTPUT_BYTES) this.sendLong(output, word);
+      else if (word.length > LONG_BYTES) this.sendLong(output, word);
       else if (typeof word === "string") output.utf8(word);
       else output.word(word, 0, word.length);
       if (output.length > OUTPUT_BYTES) this.pass(output);
     }
   }
 
-  private beginOutput(): RequestText {
+  private beginOutput(): RequestOutput {
     void SETTLED.then(this.flush);
     this.outputMs = nowMs();
-    return (this.output = spareOutputs.pop() ?? new RequestText());
+    return (this.output = spareOutputs.pop() ?? new RequestOutput());
   }
 
   /** The time, as read once for all requests of a turn. */
@@ -231,15 +262,24 @@ export class Connection {
     return this.output === null ? nowMs() : this.outputMs;
   }
 
-  private sendLong(output: RequestText, word: string | Uint8Array): void {
-    output.head(Buffer.byteLength(word));
+  private sendLong(output: RequestOutput, word: string | Uint8Array): void {
+    const length = Buffer.byteLength(word);
+    if (this.batchBytes === 0) this.socket.cork();
+    output.head(length);
     this.pass(output);
-    this.socket.write(word);
+    // ASCII needs no encoding.
+    this.socket.write(word, length === word.length ? "latin1" : undefined);
     output.endWord(0);
+    if ((this.batchBytes += length) > BATCH_BYTES) this.endBatch();
+  }
+
+  private endBatch(): void {
+    if (this.batchBytes > 0) this.socket.uncork();
+    this.batchBytes = 0;
   }
 
   /** As text, since Node frees its copy of that at once, and a Buffer waits for the collector. */
-  private pass(output: RequestText): void {
+  private pass(output: RequestOutput): void {
     this.unsent = null;
     this.socket.write(latin1(output.bytes, 0, output.length), "latin1");
     output.clear();
@@ -250,6 +290,7 @@ export class Connection {
     if (output === null) return;
     this.output = null;
     this.pass(output);
+    this.endBatch();
     if (spareOutputs.length < SPARE_OUTPUTS_MAX) spareOutputs.push(output);
   };
 
@@ -290,7 +331,9 @@ export class Connection {
   private confirmsFirst(bytes: Buffer, start: number): boolean {
     if (!this.takesPushAsReply || !(this.first instanceof Promised)) return false;
     const items = itemsOf(treeOf(bytes, start));
-    return this.first.words.every((word, i) => stringOf(items[i]) === word);
+    return this.first.words.every((word, i) =>
+      bytesOf(items[i]).equals(Buffer.from(word as string)),
+    );
   }
 
   private received(chunk: Buffer): void {
@@ -334,7 +377,7 @@ export class Connection {
   close(reason: Error = new Error("Server closed the connection")): void {
     const { isOpen } = this;
     this.isOpen = false;
-    if (isOpen) this.onLoss(this.first !== null);
+    if (isOpen) this.onLoss(this.first !== null, reason);
     this.isTrusted = false;
     this.stopTicks?.();
     this.socket.destroy();

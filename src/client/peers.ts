@@ -17,6 +17,8 @@ export type Access = {
   readonly username?: string | undefined;
   readonly password?: string | undefined;
   readonly tls?: TlsOptions | undefined;
+  /** Dials only IPv4 or IPv6 addresses. With 0, the default, it dials both. */
+  readonly family?: 0 | 4 | 6 | undefined;
   /** The database; 0 by default. */
   readonly db?: number | undefined;
   /** Maps an address or host that a node announces to one that this client can reach. */
@@ -48,6 +50,20 @@ export type Sharer = {
   /** There is none. */
   failed(error: Error): void;
 };
+
+/** Hears of the shared connections. */
+export type SharedObserver = {
+  dialing(address: string): void;
+  connected(address: string): void;
+  /** The connection has broken, or could not be opened. */
+  lost(address: string, error: Error): void;
+};
+
+/** Rejects if the server behind a new connection must not be used. */
+export type Verifier = (
+  address: string,
+  ask: (words: Request) => Promise<ServerReply>,
+) => Promise<void>;
 
 type Shared = {
   readonly opening: Promise<Connection>;
@@ -91,6 +107,8 @@ export class Peers {
   /** Whether witnesses stay free for WAIT, which costs each blocking worker a second connection. */
   sparesWitnesses = false;
   isClosed = false;
+  observer: SharedObserver | null = null;
+  verify: Verifier | null = null;
 
   constructor(
     access: Access & { readonly login?: LoginSource },
@@ -150,14 +168,14 @@ export class Peers {
   }
 
   async #openAs(address: string, { username, password }: Credentials): Promise<Connection> {
-    const { db } = this.access;
+    const { db, family } = this.access;
     const unreachable = (error: Error): never => {
       const { message } = (error.cause ?? error) as Error;
       throw new ConnectionError("UNREACHABLE", `${address}: ${message}`);
     };
     this.#assertOpen();
     const limitMs = Math.min(this.#patienceMs, CONNECT_MS_MAX);
-    const place = parseAddress(this.mapped(address));
+    const place = { ...parseAddress(this.mapped(address)), family };
     const connection = await Connection.open(place, this.#tlsFor(address), limitMs).catch(
       unreachable,
     );
@@ -174,13 +192,16 @@ export class Peers {
       const login = username ? [username, password ?? ""] : password ? [password] : null;
       if (login !== null) checkLogin(await ask(["AUTH", ...login]));
       if (db) checked(await ask(["SELECT", db]));
-      const [hello] = await Promise.all(this.#greeting.map(ask));
+      const greeted = Promise.all(this.#greeting.map(ask));
+      const [[hello]] = await Promise.all([greeted, this.verify?.(address, ask)]);
       connection.clientId = stringOf(mapOf(hello).get("id"));
     } catch (error) {
       connection.close();
       throw error;
     }
-    connection.onLoss = (hadRequests) => {
+    connection.onLoss = (hadRequests, { message }) => {
+      if (this.isShared(connection))
+        this.observer?.lost(address, new ConnectionError("LOST", `${address}: ${message}`));
       this.#witnesses.get(address)?.lose(connection);
       const wasInUse = hadRequests || this.isShared(connection);
       if (wasInUse && connection.isTrusted) this.distrust(address);
@@ -244,12 +265,6 @@ export class Peers {
     return pong !== null;
   }
 
-  /** Like `borrow`, but also waits for the calls that were made before. Later calls do not wait. */
-  async borrowInTurn(address: string, willBlock = false): Promise<Connection> {
-    await this.answered(address);
-    return this.borrow(address, willBlock);
-  }
-
   /** Resolves when the requests that `send` has got so far have been answered, or have failed. */
   answered(address: string): Promise<void> {
     const shared = this.#shared.get(address);
@@ -267,6 +282,12 @@ export class Peers {
 
   isBlocked(connection: Connection): boolean {
     return this.#blocked.has(connection);
+  }
+
+  /** The shared connection, if it is open. */
+  sharedIfOpen(address: string): Connection | null {
+    const connection = this.#shared.get(address)?.connection;
+    return connection?.isOpen ? connection : null;
   }
 
   isShared(connection: Connection): boolean {
@@ -349,9 +370,16 @@ export class Peers {
     if (known !== undefined && known.connection?.isOpen !== false) return known;
     const next = this.#handovers.get(address)?.then(() => this.borrow(address));
     const shared: Shared = { opening: next ?? this.open(address), connection: null, queued: 0 };
+    this.observer?.dialing(address);
     shared.opening.then(
-      (connection) => (shared.connection = connection),
-      () => this.#shared.get(address) === shared && this.#shared.delete(address),
+      (connection) => {
+        shared.connection = connection;
+        this.observer?.connected(address);
+      },
+      (error: Error) => {
+        if (this.#shared.get(address) === shared) this.#shared.delete(address);
+        this.observer?.lost(address, error);
+      },
     );
     this.#setShared(address, shared);
     return shared;
@@ -414,6 +442,8 @@ export class Peers {
 
   /** Closes every connection to one server. */
   drop(address: string): void {
+    if (this.sharedIfOpen(address) !== null)
+      this.observer?.lost(address, new ConnectionError("LOST", `${address}: it has been replaced`));
     for (const [connection, to] of this.#open) if (to === address) connection.dismiss();
   }
 

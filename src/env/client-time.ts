@@ -44,3 +44,10 @@ export function within<T>(ms: number, promise: Promise<T>): Promise<T | null> {
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
+
+/** Like `later`, for a short time during which the process stays alive. */
+export function waitFor(ms: number, run: () => void): () => void {
+  const { clearTimeout, setTimeout } = realTimers();
+  const timer = setTimeout(run, Math.max(1, Math.ceil(ms)));
+  return () => clearTimeout(timer);
+}

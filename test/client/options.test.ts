@@ -48,9 +48,14 @@ test("the forms of an address", () => {
       "h:1,::1:2,i:6379,127.0.0.1:3,j:4 0",
     ],
     [[{ socket: { host: "h", port: 1, tls: true, ca: "c" } }], 'h:1 0   {"ca":"c"}'],
+    [[{ url: "rediss://h", socket: { ca: "c" } }], 'h:6379 0   {"ca":"c"}'],
+    [["rediss://h", { socket: { ca: "c", family: 4 } }], 'h:6379 0   {"ca":"c"}'],
+    [[{ url: "redis://h", socket: { tls: false, rejectUnauthorized: false } }], "h:6379 0"],
+    [[{ socket: { port: 1, tls: true } }], "localhost:1 0   {}"],
     [[{ port: 1, db: 2 }], "127.0.0.1:1 2"],
   ];
   for (const [args, expected] of forms) assert.equal(summary(...args), expected);
+  assert.equal(settingsOf(["redis://h?family=6"]).family, 6);
   assert.equal(settingsOf(["h", { readFrom: "master" }]).readFrom, "primary");
 });
 
@@ -72,6 +77,9 @@ test("what would touch other data is refused, and no error shows the password", 
     [["h:1", { path: "/tmp/s" }], /different servers/],
     [[url.replace(":", "s:"), { tls: false }], /asks for TLS/],
     [[url, { readFrom: "nearest" }], /readFrom must be/],
+    [[url, { socket: { ca: "c" } }], /socket.ca needs a rediss/],
+    [[url, { family: 5 }], /family must be/],
+    [[url, { name: "two words" }], /name must be/],
     [["http://u:secret@h"], /no URL like/],
     [["redis://u:secret"], /no URL like/],
     [["redis://:secret@h/one"], /no URL like/],
@@ -97,7 +105,7 @@ test("an unknown option is refused, wherever it is given", () => {
     [["h", 1, { pasword: "p" }], "pasword; did you mean password?"],
     [["h", 1, { lazyConnect: false }], "lazyConnect"],
     [[{ socket: { host: "h", ssl: true } }], "socket.ssl"],
-    [["redis://h?family=6"], "family"],
+    [[{ socket: { tls: false, ssl: true } }], "socket.ssl"],
   ];
   for (const [args, text] of refused)
     assert.throws(() => settingsOf(args), { name: "TypeError", message: `unknown option ${text}` });

@@ -38,7 +38,7 @@ async function stage(t: TestContext) {
         COMMAND: COMMANDS,
         "HELLO 3": ["mode", "cluster"],
       }[line];
-      if (known !== undefined || /^(CONFIG|QUORUM)/.test(line)) return known;
+      if (known !== undefined || /^(CONFIG|QUORUM|CLIENT)/.test(line)) return known;
       heard.push(`${name} ${line}`);
       return /^(ASKING|READONLY|MULTI)/.test(line) ? "+OK" : (replies.shift() ?? 1);
     };

@@ -1,23 +1,28 @@
-/** The pauses between the attempts of one call, within its time limit. */
+/** The pauses between attempts. */
 import { jittered, nowMs, sleep } from "../../env/client-time.ts";
 
 export const TIMEOUT_MS = 20_000;
 const FIRST_MS = 25;
 const LONGEST_MS = 400;
 
+/** The pause after this many failures in a row. */
+export function pauseMsAfter(failures: number): number {
+  return jittered(Math.min(FIRST_MS * 2 ** (failures - 1), LONGEST_MS));
+}
+
+/** The pauses of one task, within its time limit. */
 export class BackOff {
   readonly #endMs: number;
-  #pauseMs = FIRST_MS;
+  #failures = 0;
 
-  constructor(timeoutMs: number, latestMs: number = Infinity) {
-    this.#endMs = Math.min(nowMs() + timeoutMs, latestMs);
+  constructor(timeoutMs: number) {
+    this.#endMs = nowMs() + timeoutMs;
   }
 
   /** Waits before the next attempt, or throws `reason` if the time is up. */
   async pause(reason: unknown): Promise<void> {
     const leftMs = this.#endMs - nowMs();
     if (leftMs <= 0) throw reason;
-    await sleep(Math.min(leftMs, jittered(this.#pauseMs)));
-    this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_MS);
+    await sleep(Math.min(leftMs, pauseMsAfter(++this.#failures)));
   }
 }

@@ -7,6 +7,7 @@ import type { Connection } from "../connection.ts";
 import { exchangeAs, type Peers, type Request } from "../peers.ts";
 import { treeOf } from "../reply-reader.ts";
 import { type LatePops, pushOf } from "./late-pops.ts";
+import { onAbort } from "./oversight.ts";
 
 export type Blocking = {
   readonly isRead: boolean;
@@ -53,7 +54,7 @@ export class BlockedCalls {
       if (this.#isEnding) throw closedError();
     };
     throwIfAborted();
-    const connection = await peers.borrowInTurn(address, true);
+    const connection = await peers.borrow(address, true);
     const witnesses = peers.witnessesAt(address);
     // ASKING may precede the command, and a request for a session's token may follow it.
     const at = requests[0]![0] === "ASKING" ? 1 : 0;
@@ -62,10 +63,11 @@ export class BlockedCalls {
     const abort = (): void => {
       unblocking ??= this.#unblock(peers, address, connection, () => phase === "waiting");
     };
+    let stopListening = (): void => {};
     const stopChecks = this.#extendWhileAlive(peers, address, connection, blockMs);
     try {
       throwIfAborted();
-      signal?.addEventListener("abort", abort);
+      if (signal !== undefined) stopListening = onAbort(signal, abort);
       this.#aborts.add(abort);
       const sentAt = witnesses.now;
       const answer = exchangeAs(viewOf, connection, address, requests, blockMs + this.#timeoutMs);
@@ -91,7 +93,7 @@ export class BlockedCalls {
     } finally {
       connection.onSilence = null;
       stopChecks();
-      signal?.removeEventListener("abort", abort);
+      stopListening();
       this.#aborts.delete(abort);
       if (phase === "waiting") {
         phase = "over";

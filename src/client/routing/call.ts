@@ -1,20 +1,29 @@
 /**
  * One command or transaction on its way to the node that serves it. A call that succeeds is written
  * to a connection at once and decoded from its reply. Everything else is the continuation of a
- * failure. It tries again only if the command certainly did not run, or only reads: a write whose
- * connection is lost is never sent twice.
+ * failure. It returns to the backlog only if the command certainly did not run, or only reads: a
+ * write whose connection is lost is never sent twice.
  */
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { BULK, BULK_ERROR, ElementReader, ERROR, NO_REPLY } from "../../base/element-reader.ts";
 import { nowMs } from "../../env/client-time.ts";
-import { ConnectionError, closedError, ReplyError, refusalIn } from "../client-errors.ts";
-import { lowerWord, provesWrite, type Timeout } from "../command-info.ts";
+import {
+  ConnectionError,
+  closedError,
+  isClientError,
+  ReplyError,
+  refusalIn,
+  withCallers,
+} from "../client-errors.ts";
+import { commandName, lowerWord, provesWrite, type Timeout } from "../command-info.ts";
 import { type Connection, ownCopy, Waiting, type Word } from "../connection.ts";
 import type { Peers, Request } from "../peers.ts";
 import { valueOf } from "../reply-values.ts";
 import type { Witnesses } from "../witnesses.ts";
-import { BackOff } from "./back-off.ts";
 import type { BlockedCalls } from "./blocked-call.ts";
+import type { Backlog, Lane, Pause, Refusal, Waiter } from "./call-backlog.ts";
+import type { Oversight, Part } from "./oversight.ts";
+import { isServersText, mayFeign, OF_SLOT, refusesScript } from "./retry-rules.ts";
 import { otherForm, type SentScripts } from "./sent-scripts.ts";
 import type { WriteWaits } from "./write-waits.ts";
 
@@ -30,16 +39,17 @@ export type Errand = {
   readonly isRead: boolean;
   /** Whether WAIT must count it. A command such as PING is neither a read nor a write. */
   readonly mayWrite?: boolean;
-  /** For a command that blocks: what it waits for. */
-  readonly awaits?: "data" | "writes" | undefined;
+  /** A script or function, outside a transaction. */
+  readonly isScript?: boolean;
+  /** For a call that runs apart: what it waits for. With "turn", only for earlier calls. */
+  readonly awaits?: "data" | "writes" | "turn" | undefined;
   /** For a wait for data: where its timeout is. */
   readonly timeout?: Timeout | null | undefined;
   /** For an EVAL that may go as EVALSHA: the hash of its script. */
   readonly hash?: string | undefined;
   /** For how long it is retried, if less than the client's timeout. */
   readonly retryMs?: number | undefined;
-  /** Ends a wait for data. */
-  readonly signal?: AbortSignal | undefined;
+  readonly oversight?: Oversight | undefined;
   /** Told which node has answered. */
   readonly answeredBy?: ((address: string) => void) | undefined;
   readonly prefersReplica?: boolean;
@@ -60,10 +70,13 @@ export type CallRouter = {
   readonly scripts: SentScripts;
   readonly blockedCalls: BlockedCalls;
   readonly writeWaits: WriteWaits;
+  readonly backlog: Backlog;
+  readonly directory: { readonly isCluster: boolean };
   peersOf(target: Target): Peers;
-  choose(errand: Errand, isFirst: boolean): Target;
+  laneOf(errand: Errand): Lane;
+  primaryFor(errand: Errand, hasFailed: boolean): Target;
   redirect(errand: Errand, error: Error, from: Target): Target | null;
-  mayRetry(errand: Errand, error: Error, target: Target): boolean;
+  mayRetry(isRead: boolean, error: Error, target: Target): boolean;
   explained(error: Error, target: Target): Error;
   begun(): void;
   ended(): void;
@@ -71,6 +84,11 @@ export type CallRouter = {
 
 /** Other reads queue behind REPL WAIT, so the primary is asked instead of waiting for long. */
 const CATCH_UP_MS = 100;
+
+/** A redirect that has waited for longer yields to the directory. */
+const REDIRECT_MS = 1000;
+
+let callCount = 0;
 
 const proofs = new ElementReader();
 
@@ -98,20 +116,25 @@ function hasWritten(requests: readonly Request[], reader: ElementReader): boolea
   return false;
 }
 
-/**
- * Rejects with a copy of the error whose stack names the functions that await the call. The engine
- * adds those only to an error that is made after an `await`, in a promise that the call's follows.
- */
-async function withCallers(error: ReplyError | ConnectionError): Promise<never> {
-  // The call's promise begins to follow this one a step later.
-  await null;
-  await null;
-  throw error instanceof ReplyError
-    ? new ReplyError(error.message)
-    : new ConnectionError(error.code, error.message);
-}
+/** What a call knows from its first wait or failure on. */
+type Retries = {
+  endMs: number;
+  readonly blockEndMs: number;
+  hasFailed: boolean;
+  redirects: number;
+  /** Until when `target` is a redirect's. */
+  redirectEndMs: number;
+  /** For a script: whether the server refused scripts just before this attempt. */
+  wasRefusing: Promise<boolean> | null;
+};
 
-export class Call extends Waiting {
+export class Call extends Waiting implements Waiter, Part {
+  readonly number: number = ++callCount;
+  readonly lane: Lane;
+  reason: Error | null = null;
+  pause: Pause | null = null;
+  hadTurn = false;
+  isOver = false;
   protected readonly router: CallRouter;
   protected errand: Errand;
   protected target: Target;
@@ -119,10 +142,10 @@ export class Call extends Waiting {
   private readonly reading: Reading;
   private resolve!: (value: unknown) => void;
   private reject!: (error: unknown) => void;
+  /** "queued": none of it has run. "flying": it counts in its lane. "sent": it has left otherwise. */
+  private place: "queued" | "flying" | "sent" = "queued";
   private startMs = 0;
-  /** Made at the first failure. */
-  private retries: { backOff: BackOff; redirects: number; readonly blockEndMs: number } | null =
-    null;
+  private retries: Retries | null = null;
   /** Of this attempt: the replies that follow the result, and the first error among the others. */
   private trailing = 0;
   private error: string | null = null;
@@ -138,6 +161,15 @@ export class Call extends Waiting {
     this.errand = errand;
     this.reading = reading;
     this.target = target;
+    this.lane = router.laneOf(errand);
+  }
+
+  get isApart(): boolean {
+    return this.errand.awaits !== undefined;
+  }
+
+  get spansServer(): boolean {
+    return this.errand.key === undefined && this.errand.slot !== null;
   }
 
   /** Resolves with the last reply. Rejects with the first error, which causes a later EXECABORT. */
@@ -146,28 +178,102 @@ export class Call extends Waiting {
       this.resolve = resolve;
       this.reject = reject;
     });
-    this.router.begun();
-    this.attempt();
+    const { errand, router, target } = this;
+    const { awaits, oversight } = errand;
+    router.begun();
+    if (oversight !== undefined) {
+      oversight.add(this);
+      oversight.isBlocking ||= awaits === "data";
+    }
+    if (oversight?.signal?.aborted) this.refuse(oversight.signal.reason);
+    // A replica may lag, so its reads have no order to keep.
+    else if (target.kind === "replica" && awaits === undefined)
+      router.peersOf(target).share(target.address, this);
+    else router.backlog.enter(this, target.address);
     this.startMs ||= nowMs();
     return promise;
   }
 
-  protected attempt(): void {
-    const { errand, router, target } = this;
-    const { awaits, isRead, requests, signal } = errand;
-    const peers = router.peersOf(target);
-    if (signal?.aborted) this.refuse(signal.reason);
-    else if (awaits === undefined) peers.share(target.address, this);
-    else {
-      const how = { isRead, signal, blockMs: blockMsOf(errand) };
-      const answered =
-        awaits === "writes"
-          ? router.writeWaits.send(target.address, requests[0]!).then((n) => this.succeed(n))
-          : router.blockedCalls.send(peers, target.address, this.begin(), how).then((replies) => {
-              replies.forEach((each, i) => this.take(each, 0, each.length, replies.length - 1 - i));
-            });
-      answered.catch((error: Error) => this.failed(error));
+  private get retrying(): Retries {
+    if (this.retries !== null) return this.retries;
+    const { errand, router } = this;
+    const startMs = (this.startMs ||= nowMs());
+    return (this.retries = {
+      endMs: startMs + Math.min(router.timeoutMs, errand.retryMs ?? Infinity),
+      blockEndMs: startMs + blockMsOf(errand),
+      hasFailed: false,
+      redirects: 0,
+      redirectEndMs: 0,
+      wasRefusing: null,
+    });
+  }
+
+  beginWait(): number {
+    return this.retrying.endMs;
+  }
+
+  aim(): string {
+    const { redirectEndMs } = this.retrying;
+    if (redirectEndMs === 0 || redirectEndMs < nowMs())
+      this.target = this.router.primaryFor(this.errand, this.reason !== null);
+    return this.target.address;
+  }
+
+  /** Goes on once the calls before it have been answered, unless one of them was refused. */
+  goApart(): void {
+    const { backlog } = this.router;
+    const peers = this.router.peersOf(this.target);
+    this.pause = null;
+    if (this.hadTurn) {
+      this.leaveApart();
+      return;
     }
+    void peers.answered(this.target.address).then(() => {
+      if (this.isOver) return;
+      if (backlog.isOvertaking(this)) backlog.takeBack(this, { of: "call" });
+      else this.leaveApart();
+    });
+  }
+
+  private leaveApart(): void {
+    this.hadTurn = true;
+    this.errand.oversight?.noteServer(this.target.address);
+    this.sendApart();
+  }
+
+  protected sendApart(): void {
+    const { retries, router, target } = this;
+    // After a wait, it blocks only for the rest of its timeout.
+    if (retries !== null && retries.blockEndMs !== Infinity)
+      this.errand = blockingFor(this.errand, Math.max(1, retries.blockEndMs - nowMs()));
+    const { awaits, isRead, oversight, requests } = this.errand;
+    if (awaits === "turn") {
+      this.succeed(undefined);
+      return;
+    }
+    this.place = "sent";
+    const how = { isRead, signal: oversight?.signal, blockMs: blockMsOf(this.errand) };
+    const peers = router.peersOf(target);
+    const answered =
+      awaits === "writes"
+        ? router.writeWaits.send(target.address, requests[0]!).then((n) => this.succeed(n))
+        : router.blockedCalls.send(peers, target.address, this.begin(), how).then((replies) => {
+            replies.forEach((each, i) => this.take(each, 0, each.length, replies.length - 1 - i));
+          });
+    answered.catch((error: Error) => this.failed(error));
+  }
+
+  abort(reason: unknown): boolean {
+    const { awaits, hash, mayWrite = false } = this.errand;
+    if (awaits === "data" && this.place === "sent") return mayWrite;
+    if (this.place === "flying" && !this.isOver && this.connection!.withdraw(this)) {
+      if (hash !== undefined) this.router.scripts.forget(this.connection!, hash);
+      this.endWrite(false);
+      this.land("queued");
+    }
+    this.finish();
+    this.reject(reason);
+    return mayWrite && this.place !== "queued";
   }
 
   /** Begins an attempt, and returns all that it sends. */
@@ -187,18 +293,30 @@ export class Call extends Waiting {
   }
 
   use(connection: Connection): void {
-    const { hash, mayWrite } = this.errand;
+    const { errand, target } = this;
+    const { hash, mayWrite } = errand;
     const { peers, scripts, timeoutMs } = this.router;
     const requests = this.begin();
+    this.place = errand.awaits === undefined && target.kind !== "replica" ? "flying" : "sent";
     this.connection = connection;
     this.patienceMs = timeoutMs;
     this.startMs ||= connection.turnMs;
+    errand.oversight?.noteServer(target.address);
     if (mayWrite) {
-      this.witnesses = peers.witnessesAt(this.target.address);
+      this.witnesses = peers.witnessesAt(target.address);
       this.sentAt = this.witnesses.begin(connection, connection.turnMs);
     }
-    const isScript = mayWrite && hash !== undefined;
-    connection.submit(isScript ? scripts.shorten(connection, hash, requests) : requests, this);
+    // The outage may end between this attempt's refusal and the question that follows it.
+    if (this.reason !== null && errand.isScript && mayFeign(errand.requests[0]!))
+      this.retrying.wasRefusing = this.isRefusing();
+    const isShort = mayWrite && hash !== undefined;
+    connection.submit(isShort ? scripts.shorten(connection, hash, requests) : requests, this);
+  }
+
+  private isRefusing(): Promise<boolean> {
+    const { connection, errand, router, target } = this;
+    const isImporter = target.kind === "importer";
+    return refusesScript(connection!, errand.requests[0]!, isImporter, router.timeoutMs);
   }
 
   take(bytes: Buffer, start: number, end: number, left: number): void {
@@ -227,9 +345,12 @@ export class Call extends Waiting {
         this.router.scripts.refused(connection!, errand.hash, error);
     }
     if (error !== null) {
-      this.failed(new ReplyError(refusalIn(error)));
+      if (errand.isScript && this.target.kind !== "replica")
+        this.scriptFailed(new ReplyError(error));
+      else this.failed(new ReplyError(refusalIn(error)));
       return;
     }
+    this.land("sent");
     errand.answeredBy?.(this.target.address);
     try {
       this.succeed(valueOf(result, resultAt, this.reading, resultAt + this.resultBytes));
@@ -243,64 +364,113 @@ export class Call extends Waiting {
     this.witnesses = null;
   }
 
+  private land(place: "queued" | "sent"): void {
+    if (this.place === "flying") this.router.backlog.land(this);
+    this.place = place;
+  }
+
   lose({ message }: Error, isSent: boolean): void {
     this.endWrite(false);
-    if (!isSent && this.router.peers.isClosed) this.failed(closedError());
-    else this.failed(new ConnectionError("LOST", `${this.target.address}: ${message}`));
+    const text = `${this.target.address}: ${message}`;
+    if (isSent) this.failed(new ConnectionError("LOST", text));
+    else if (this.router.peers.isClosed) this.failed(closedError());
+    else this.failed(new ConnectionError("UNREACHABLE", text));
+  }
+
+  private finish(): void {
+    if (!this.isOver) this.router.ended();
+    this.isOver = true;
   }
 
   protected succeed(value: unknown): void {
     this.resolve(value);
-    this.router.ended();
+    this.finish();
   }
 
-  protected refuse(error: unknown): void {
-    const isOurs = error instanceof ReplyError || error instanceof ConnectionError;
-    if (isOurs && error !== this.errand.signal?.reason) this.resolve(withCallers(error));
+  refuse(error: unknown): void {
+    if (this.isOver) return;
+    const { oversight, requests } = this.errand;
+    if (isClientError(error) && error !== oversight?.signal?.reason)
+      this.resolve(withCallers(error, commandName(requests.at(-1)!)));
     else this.reject(error);
-    this.router.ended();
+    this.finish();
+  }
+
+  /** Tells a script's own error from a refusal, as `retry-rules.ts` describes. */
+  private scriptFailed(error: ReplyError): void {
+    const { errand, router } = this;
+    const script = errand.requests[0]!;
+    const other = errand.hash && otherForm(script, errand.hash, error.message);
+    const settle = (isRefusal: boolean): void => {
+      if (isRefusal) this.failed(error);
+      else {
+        this.land("sent");
+        this.refuse(error);
+      }
+    };
+    if (other) {
+      this.errand = { ...errand, requests: [other], hash: undefined };
+      this.retry({ of: "call" });
+    } else if (!isServersText(error.message, router.directory.isCluster)) settle(false);
+    else if (!mayFeign(script) && !error.message.includes(" script: ")) settle(true);
+    else {
+      router.backlog.drain(this.lane);
+      const answers = [this.retries?.wasRefusing, this.isRefusing()];
+      void Promise.all(answers).then((all) => settle(all.includes(true)));
+    }
   }
 
   /** An attempt has failed. */
   failed(error: Error): void {
-    this.prepareRetry(error).then(
-      () => this.attempt(),
-      (reason: unknown) => this.refuse(reason),
-    );
+    const refusal = this.isOver ? null : this.judge(error);
+    if (refusal !== null) this.retry(refusal);
+    else {
+      this.land("sent");
+      this.refuse(this.router.explained(error, this.target));
+    }
   }
 
-  /** Resolves when the next attempt is due, and rejects if there is none. */
-  private async prepareRetry(error: Error): Promise<void> {
-    const { errand, router, startMs, target } = this;
-    if (errand.signal?.aborted && error === errand.signal.reason) throw error;
-    if (this.retries === null) {
-      const blockEndMs = startMs + blockMsOf(errand);
-      // A blocking command may wait for any time before its first refusal.
-      const latestMs = Math.min(
-        (errand.awaits ? blockEndMs : startMs) + router.timeoutMs,
-        startMs + (errand.retryMs ?? Infinity),
-      );
-      this.retries = { backOff: new BackOff(router.timeoutMs, latestMs), redirects: 0, blockEndMs };
-    }
-    const { retries } = this;
-    const script = errand.hash && otherForm(errand.requests[0]!, errand.hash, error.message);
-    if (script) {
-      this.errand = { ...errand, requests: [script], hash: undefined };
-      return;
-    }
+  private retry(refusal: Refusal): void {
+    const { backlog } = this.router;
+    if (this.place === "flying") backlog.drain(this.lane);
+    this.land("queued");
+    const signal = this.errand.oversight?.signal;
+    if (signal?.aborted) this.refuse(signal.reason);
+    else if (this.router.peers.isClosed) this.refuse(closedError());
+    else backlog.takeBack(this, refusal);
+  }
+
+  /** Null if the call must not be sent again. Otherwise notes where it goes next. */
+  private judge(error: Error): Refusal | null {
+    const { errand, retrying, router, target } = this;
+    const signal = errand.oversight?.signal;
+    if (signal?.aborted && error === signal.reason) return null;
+    const now = nowMs();
+    // A blocking command may wait for any time before its first refusal.
+    if (!retrying.hasFailed && this.isApart)
+      retrying.endMs = Math.min(now, retrying.blockEndMs) + router.timeoutMs;
+    retrying.hasFailed = true;
     const next = router.redirect(errand, error, target);
-    const isOver =
-      next === null
-        ? !router.mayRetry(errand, error, target)
-        : ++retries.redirects > router.redirectsMax;
-    if (isOver) throw error;
-    // Nodes that point at each other need a moment to agree.
-    if (next === null ? target.kind !== "replica" : retries.redirects > 2)
-      await retries.backOff.pause(router.explained(error, target));
-    if (next === null) retries.redirects = 0;
-    this.target = next ?? router.choose(errand, false);
-    // A retry waits only for the rest of the timeout.
-    if (retries.blockEndMs !== Infinity)
-      this.errand = blockingFor(errand, Math.max(1, retries.blockEndMs - nowMs()));
+    if (next !== null) {
+      if (++retrying.redirects > router.redirectsMax) return null;
+      this.target = next;
+      retrying.redirectEndMs = now + REDIRECT_MS;
+      // Nodes that point at each other need a moment to agree.
+      if (retrying.redirects > 2)
+        return now < retrying.endMs ? { of: "lane", reason: error } : null;
+      if (next.kind === "importer") return { of: "call" };
+      return { of: "server", address: next.address, reason: null };
+    }
+    if (!router.mayRetry(errand.isRead, error, target)) return null;
+    retrying.redirects = 0;
+    retrying.redirectEndMs = 0;
+    if (target.kind === "replica") return { of: "call" };
+    if (now >= retrying.endMs) return null;
+    // The calls behind a lost read get this reason too, and have not been sent.
+    const unsent =
+      error instanceof ConnectionError ? new ConnectionError("UNREACHABLE", error.message) : error;
+    const reason = (this.reason = router.explained(unsent, target));
+    if (OF_SLOT.test(error.message)) return { of: "lane", reason };
+    return { of: "server", address: target.address, reason };
   }
 }

@@ -14,6 +14,7 @@ export type ClientSettings = Omit<Access, keyof Credentials> & {
   readonly login: Login;
   /** The caller's own address comes first. */
   readonly seeds: readonly string[];
+  readonly name: string | undefined;
   readonly retries: number;
   readonly timeoutMs: number;
   readonly readFrom: "primary" | "replica";
@@ -24,8 +25,13 @@ type Given = Readonly<Record<string, unknown>>;
 const DEFAULT_PORT = 6379;
 const RETRIES = 16;
 const KNOWN: readonly string[] = [
-  ..."addressMap database db host password path port readFrom retries seeds".split(" "),
+  ..."addressMap database db family host name password path port readFrom retries seeds".split(" "),
   ..."socket timeoutMs tls url username".split(" "),
+];
+/** Code for several environments leaves these in `socket` where it sets `tls: false`. */
+const TLS_OPTIONS: readonly string[] = [
+  ..."ca cert checkServerIdentity ciphers crl key maxVersion minVersion passphrase".split(" "),
+  ..."pfx rejectUnauthorized secureContext secureProtocol servername".split(" "),
 ];
 const PREFIX = "put the prefix into the keys";
 const SENTINELS = "connect to a member of the quorum, or to the primary";
@@ -47,12 +53,11 @@ const HARMLESS: ReadonlyMap<string, (value: unknown) => boolean> = new Map([
   // The result of `ensureServer` has `close`, and a node of the kit's cluster has `id`.
   ["close", (value: unknown): boolean => typeof value === "function"],
   ["id", (value: unknown): boolean => typeof value === "string"],
-  // It makes ioredis dial IPv6 too.
-  ["family", (value: unknown): boolean => value === 0 || value === "0"],
 ]);
 const OUR_NAMES: ReadonlyMap<string, string> = new Map([
   ["ssl", "tls"],
   ["useTLS", "tls"],
+  ["connectionName", "name"],
   ["natMap", "addressMap"],
   ["nodeAddressMap", "addressMap"],
   ["scaleReads", "readFrom"],
@@ -120,6 +125,16 @@ function tlsOf(sources: readonly Given[]): Access["tls"] {
   return given.find(isObject) ?? {};
 }
 
+function nameOf(name: unknown): string | undefined {
+  if (name === undefined || (typeof name === "string" && /^[!-~]+$/.test(name))) return name;
+  return refuse("name", "must be a string of printable ASCII, without blanks");
+}
+
+function familyOf(given: unknown = 0): Access["family"] {
+  const family = ([0, 4, 6] as const).find((each) => String(each) === String(given));
+  return family ?? refuse("family", "must be 0, 4 or 6");
+}
+
 function urlOf(name: string, text: unknown): ServerUrl {
   if (typeof text === "string" || typeof text === "number" || text instanceof URL)
     return parseServerUrl(String(text));
@@ -140,27 +155,32 @@ function placeIn(source: Given): ServerUrl {
 }
 
 /** The servers that the options `url` and `socket` of node-redis name. */
-function serversIn(options: Given): ServerUrl[] {
+function serversIn(options: Given, named: readonly ServerUrl[] = []): ServerUrl[] {
+  const urls = options["url"] ? [urlOf("option url", options["url"])] : [];
   const socket = isObject(options["socket"]) ? options["socket"] : {};
-  const { host: _host, path: _path, port: _port, tls, ...rest } = socket;
-  if (!tls)
-    checkNames(Object.fromEntries(Object.entries(rest).map(([n, v]) => [`socket.${n}`, v])));
-  const own = { ...placeIn(socket), options: { tls: tls && rest } };
-  return options["url"] ? [urlOf("option url", options["url"]), own] : [own];
+  const { host: _host, path: _path, port: _port, family, tls: given, ...rest } = socket;
+  const isAsked = [...named, ...urls].some((url) => url.options["tls"] === true);
+  const tls = given ?? (isAsked && Object.keys(rest).length > 0 ? true : undefined);
+  for (const [name, value] of tls ? [] : Object.entries(rest)) {
+    if (!TLS_OPTIONS.includes(name)) checkNames({ [`socket.${name}`]: value });
+    else if (tls !== false && value !== undefined)
+      refuse(`socket.${name}`, "needs a rediss:// URL, or socket.tls");
+  }
+  return [...urls, { ...placeIn(socket), options: { tls: tls && rest, family } }];
 }
 
 /** The first host and the first port count. Null if a later one differs, and is not the default. */
-function commonAddress(servers: readonly ServerUrl[]): string | null {
+function commonAddress(servers: readonly ServerUrl[], defaultHost: string): string | null {
   const hosts = servers.map(({ host }) => host).filter(Boolean);
   const ports = servers.flatMap(({ port }) => (port === undefined ? [] : [port]));
   const agrees =
     hosts.every((host) => host === hosts[0] || isLoopbackHost(host)) &&
     ports.every((port) => port === ports[0] || port === DEFAULT_PORT);
-  return agrees ? addressOf({ host: hosts[0] ?? "", port: ports[0] }) : null;
+  return agrees ? addressOf({ host: hosts[0] ?? defaultHost, port: ports[0] }) : null;
 }
 
-function firstAddress(servers: readonly ServerUrl[], options: Given): string {
-  const address = commonAddress([...servers, placeIn(options)]);
+function firstAddress(servers: readonly ServerUrl[], options: Given, defaultHost = ""): string {
+  const address = commonAddress([...servers, placeIn(options)], defaultHost);
   if (address !== null) return address;
   throw new TypeError("the address and the options name different servers");
 }
@@ -191,7 +211,7 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
   const named = words.map((word) =>
     urlOf("the address", typeof word === "number" ? portOf(word) : word),
   );
-  const servers = [...named, ...serversIn(options)];
+  const servers = [...named, ...serversIn(options, named)];
   // As in both libraries, a URL's login wins.
   const sources = [...servers.map((server) => server.options), placeIn(options).options, options];
   for (const source of sources) checkNames(source);
@@ -200,9 +220,12 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
   const addressMap = first("addressMap") || undefined;
   if (addressMap !== undefined && !isObject(addressMap) && typeof addressMap !== "function")
     refuse("addressMap", `is ${kindOf(addressMap)}: an object or a function`);
-  tlsOf(sources);
+  // Certificates name "localhost" rather than its address.
+  const defaultHost = tlsOf(sources) === undefined ? "" : "localhost";
   return {
-    seeds: [firstAddress(servers, options), ...seedsOf(first("seeds"))],
+    name: nameOf(first("name")),
+    family: familyOf(first("family")),
+    seeds: [firstAddress(servers, options, defaultHost), ...seedsOf(first("seeds"))],
     login: new Login(options, (name) => (first(name) || undefined)?.toString()),
     // Each new connection reads it, since the application may rotate its certificate.
     get tls() {

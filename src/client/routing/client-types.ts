@@ -2,7 +2,12 @@
 import type { Chain } from "../../api/chain.ts";
 import type { Overloads } from "../../api/codec.ts";
 import type { MethodName, Methods } from "../../api/methods.ts";
-import type { RecordMethods, RecordName } from "../../api/record-methods.ts";
+import type {
+  AbortableRecordMethods,
+  RecordMethods,
+  RecordName,
+} from "../../api/record-methods.ts";
+import type { CallOptions } from "../../api/signals.ts";
 import type { RemoteSpreadMethods } from "../../api/spread-methods.ts";
 import type { Text, Value, Word } from "../../api/words.ts";
 import type { Access } from "../peers.ts";
@@ -19,9 +24,18 @@ export type ServerAddress = {
 /** What `connect` takes. `tls: true` uses the defaults of Node's `tls.connect`. */
 export type ConnectOptions = Omit<ClientOptions, "tls"> & {
   readonly tls?: Access["tls"] | boolean;
+  /** The address and the TLS settings, as node-redis takes them. */
+  readonly socket?:
+    | (Omit<NonNullable<Access["tls"]>, "socket"> & {
+        readonly tls?: boolean | undefined;
+        readonly family?: Access["family"];
+      })
+    | undefined;
 };
 
 export type ClientOptions = Access & {
+  /** The name of its connections, as CLIENT LIST shows it. */
+  readonly name?: string | undefined;
   /** The most redirects that one call follows; 16 by default. */
   readonly retries?: number | undefined;
   /** How long a call keeps retrying, and how long it waits for a silent node; 20 s by default. */
@@ -36,13 +50,29 @@ type Later<Result> = [Result] extends [Generator<infer Item, void, undefined>]
   ? AsyncGenerator<Item, void, undefined>
   : Promise<Result>;
 
-/** The methods of the embedded store, with promises for results. */
-export type RemoteMethods = RecordMethods<
-  Promise<number>,
-  Promise<"OK">,
-  Promise<boolean>,
-  Promise<string | null>
-> & {
+/** Adds `signal` to a type of options. Keys, values and lists stay as they are. */
+type OrSignal<Last> = Last extends Word | readonly unknown[] | undefined
+  ? Last
+  : Last & CallOptions;
+
+/** These arguments with a signal: among their own options, or after them. */
+type Signalled<Args extends unknown[]> = number extends Args["length"]
+  ? Args | [...Args, CallOptions]
+  : { [At in keyof Args]: OrSignal<Args[At]> } | EndingInSignal<Args>;
+
+/** A signal may follow each list of arguments that optional parameters allow. */
+type EndingInSignal<Args, Head extends unknown[] = []> = Head["length"] extends 8
+  ? never
+  :
+      | ([] extends Args ? [...Head, CallOptions] : never)
+      | (Args extends []
+          ? never
+          : Args extends [unknown?, ...infer Rest]
+            ? EndingInSignal<Rest, [...Head, Args[0]]>
+            : never);
+
+/** The overloads with a signal. They come first, since spies and wrappers take the last one. */
+type AbortableMethods = {
   [Name in keyof Methods as Exclude<Name, RecordName>]: Methods[Name] extends Overloads<
     infer A,
     infer R,
@@ -51,9 +81,24 @@ export type RemoteMethods = RecordMethods<
     infer C,
     infer T
   >
-    ? Overloads<A, Later<R>, B, Later<S>, C, Later<T>>
+    ? Overloads<Signalled<A>, Later<R>, Signalled<B>, Later<S>, Signalled<C>, Later<T>>
     : never;
-} & RemoteSpreadMethods;
+} & AbortableRecordMethods;
+
+/** The methods of the embedded store, with promises for results. */
+export type RemoteMethods = AbortableMethods &
+  RecordMethods<Promise<number>, Promise<"OK">, Promise<boolean>, Promise<string | null>> & {
+    [Name in keyof Methods as Exclude<Name, RecordName>]: Methods[Name] extends Overloads<
+      infer A,
+      infer R,
+      infer B,
+      infer S,
+      infer C,
+      infer T
+    >
+      ? Overloads<A, Later<R>, B, Later<S>, C, Later<T>>
+      : never;
+  } & RemoteSpreadMethods;
 
 /** A transaction. All of its keys must be in one slot. */
 export type ClientTransaction<Results extends unknown[] = [], Failure = never> = Chain<
@@ -94,8 +139,9 @@ export type ClientTransaction<Results extends unknown[] = [], Failure = never> =
     ): ClientTransaction<[...Results, unknown], Failure>;
     /**
      * Resolves with the results. If a command fails, the rest still run, and this rejects with the
-     * first error.
+     * first error, whose `replies` has them all.
      */
+    exec(options: CallOptions): Promise<(Results extends [] ? unknown[] : Results) | Failure>;
     exec(...ifNoSteps: Results extends [] ? [] : [never]): Promise<unknown[] | Failure>;
     /** For generic code, which must be able to return the results as its own type. */
     exec(): Promise<(Results & (Results extends [] ? unknown[] : unknown)) | Failure>;
@@ -115,6 +161,38 @@ export type ClientWatch = {
 };
 
 export type Listener = (message: string, channel: string) => void;
+export type BufferListener = (message: Buffer, channel: Buffer) => void;
+/** One name or pattern, or several. */
+export type Channels = Text | readonly Text[];
+
+/** The addresses that the client uses, sorted. The writers of scopes count as primaries. */
+export type Topology = { readonly primaries: string[]; readonly replicas: string[] };
+
+/** The events of a client, with their arguments. They concern the connections that calls share. */
+export type ClientEvents = {
+  /** `isReady` has become true. */
+  ready: [];
+  connect: [{ readonly address: string }];
+  disconnect: [{ readonly address: string; readonly error: Error }];
+  reconnecting: [{ readonly address: string }];
+  /** A connection has broken, or could not be opened. It needs no listener. */
+  error: [Error];
+  topology: [Topology];
+  end: [];
+};
+
+/** The context of a call in the tracing channel "zerohop:command". */
+export type CallTrace = {
+  /** In upper case; "EXEC" for a transaction. */
+  readonly command: string;
+  /** The command and its keys, with "?" for every other word. */
+  readonly args: readonly string[];
+  readonly database: number;
+  readonly clientName: string | undefined;
+  /** Where the call was last sent; undefined until then. */
+  serverAddress: string | undefined;
+  serverPort: number | undefined;
+};
 
 /** Messages of this channel may have been lost between the two Unix times. */
 export type Gap = { readonly channel: string; readonly fromMs: number; readonly toMs: number };

@@ -1,267 +1,56 @@
-/** The client that `zerohop/client` exports. Its typed methods are the embedded store's own. */
-
-import { type BlockingMethods, blockingMethods } from "../../api/blocking.ts";
-import { inheritBound, type Method } from "../../api/bound-methods.ts";
-import {
-  defineMethods,
-  METHOD_NAMES,
-  type MethodName,
-  type Page,
-  type PreparedCall,
-  prepare,
-  prepareAny,
-  SCAN_NAMES,
-  withCursor,
-} from "../../api/methods.ts";
-import { AS_BUFFERS, AS_TEXT, type ReplyDecoder } from "../../api/reply-decoder.ts";
-import { arityOf, checkOtherMethods, checkSurplus } from "../../api/surplus.ts";
-import { withText } from "../../api/text.ts";
-import type { Many, Text, Value, Word } from "../../api/words.ts";
-import { checkWord, isUint8Array, listOf, scriptWords } from "../../api/words.ts";
-import { ERROR } from "../../base/element-reader.ts";
-import { ReplyError } from "../client-errors.ts";
+/** The client that `zerohop/client` exports: a session that also owns the connections. */
+import { defineMethods } from "../../api/methods.ts";
+import { kindOf } from "../../api/options.ts";
+import { type CallOptions, takeSignal } from "../../api/signals.ts";
+import { checkWord, type Text } from "../../api/words.ts";
+import { toBinary } from "../../base/bytes.ts";
+import { EMITTER_METHODS, type Emitter } from "../../env/observers.ts";
 import { settingsOf } from "./client-settings.ts";
 import type {
-  ClientTransaction,
-  ClientWatch,
+  BufferListener,
+  Channels,
+  ClientEvents,
   ConnectOptions,
   Listener,
-  RemoteMethods,
   ServerAddress,
   Subscriber,
 } from "./client-types.ts";
 import { Router } from "./router.ts";
-import { readTraits, Sender } from "./sender.ts";
+import { Sender } from "./sender.ts";
+import { ClientSession } from "./session-methods.ts";
 import { type Kind, Subscription } from "./subscription.ts";
-import type { OpenWatch } from "./watches.ts";
 
-/** A word of a wrong type would corrupt the stream that other calls share. */
-function valid(words: Word[]): Word[] {
-  if (words.length === 0) throw new TypeError("a call needs the name of a command");
-  words.forEach((word, i) => checkWord(word, i));
-  return words;
+function senderFor(args: readonly unknown[]): Sender {
+  const settings = settingsOf(args);
+  return Sender.of(new Router(settings), settings.readFrom);
 }
 
-/** Programs pass a Set too. A string or a Buffer is left for `scriptWords` to refuse. */
-function arrayOf(args: readonly Word[]): readonly Word[] {
-  return Symbol.iterator in Object(args) && typeof args === "object" && !isUint8Array(args)
-    ? [...args]
-    : args;
+function inText(listener: Listener): BufferListener {
+  return (message, channel) => listener(message.toString(), channel.toString());
 }
 
-class Queue {
+export interface ClusterClient extends Emitter<ClientEvents> {}
+
+/** A client for a cluster, for shard owners, for scoped writers, or for one server. */
+// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
+export class ClusterClient extends ClientSession {
   readonly #sender: Sender;
-  readonly #watch: OpenWatch | undefined;
-  readonly #calls: PreparedCall[] = [];
 
   static {
-    const queueing = (name: MethodName) =>
-      function (this: Queue, ...args: unknown[]): Queue {
-        const call = prepare(name, args);
-        checkSurplus(name, args);
-        this.#calls.push(call);
-        return this;
+    const forwarding = (name: string) =>
+      function (this: ClusterClient, ...args: unknown[]): unknown {
+        const { emitter } = this.#sender.router.status;
+        const result: unknown = Reflect.apply(Reflect.get(emitter, name), emitter, args);
+        return result === emitter ? this : result;
       };
     defineMethods(
-      Queue.prototype,
-      METHOD_NAMES.map((name) => [name, queueing(name)]),
+      ClusterClient.prototype,
+      EMITTER_METHODS.map((name) => [name, forwarding(name)]),
     );
-    checkOtherMethods(Queue.prototype);
-  }
-
-  constructor(sender: Sender, watch?: OpenWatch) {
-    this.#watch = watch;
-    this.#sender = sender;
-  }
-
-  call(...words: Word[]): this {
-    this.#calls.push(prepareAny(valid(words)));
-    return this;
-  }
-
-  publish(channel: Text, message: Value): this {
-    return this.call("PUBLISH", channel, message);
-  }
-
-  spublish(channel: Text, message: Value): this {
-    return this.call("SPUBLISH", channel, message);
-  }
-
-  runScript(source: string, keys: readonly Text[] = [], args: readonly Word[] = []): this {
-    this.#calls.push(prepareAny(valid(scriptWords(source, keys, args))));
-    return this;
-  }
-
-  async exec(): Promise<unknown[] | null> {
-    const calls = this.#calls.splice(0);
-    const commands = calls.map(({ words }) => words);
-    const how = { isAtomic: true, watch: this.#watch };
-    const sender = this.#sender;
-    const send = async (): Promise<unknown> => {
-      try {
-        return await sender.send(commands, (reply) => resultsOf(calls, reply), how);
-      } finally {
-        if (how.watch !== undefined) sender.watches.end(how.watch);
-      }
-    };
-    const results = (await sender.router.admit(send)) as unknown[] | null;
-    const error = results?.find((result) => result instanceof ReplyError);
-    // A new error has the callers in its stack.
-    if (error !== undefined) throw new ReplyError(error.message);
-    return results;
-  }
-}
-
-/** The reply of EXEC, with the errors of single commands as values. */
-function resultsOf(calls: readonly PreparedCall[], reply: ReplyDecoder): unknown[] | null {
-  reply.readValue();
-  if (reply.isNil) return null;
-  return calls.map(({ read }) => (reply.bytes[reply.at] === ERROR ? AS_TEXT : read)(reply));
-}
-
-export interface ClientSession extends RemoteMethods, BlockingMethods {}
-
-/** The command methods, which a client and its sessions share. */
-// biome-ignore lint/suspicious/noUnsafeDeclarationMerging: the static block adds these methods.
-export class ClientSession {
-  readonly #sender: Sender;
-
-  static {
-    const sending = (name: MethodName, arity = arityOf(name)) =>
-      function (this: ClientSession, ...args: unknown[]) {
-        // Like `#start`, without a closure for each call.
-        try {
-          this.#sender.router.assertOpen();
-          const call = prepare(name, args);
-          if (args.length > arity) checkSurplus(name, args);
-          return this.#sender.spread(call);
-        } catch (error) {
-          return Promise.reject(error);
-        }
-      };
-    const iterating = (name: MethodName) =>
-      async function* (this: ClientSession, ...args: unknown[]) {
-        let cursor = "0";
-        do {
-          const page: Page = await Reflect.apply(this[name], this, withCursor(name, args, cursor));
-          yield* page.keys ?? page.elements!;
-          cursor = page.cursor;
-        } while (cursor !== "0");
-      };
-    const blocking = blockingMethods<ClientSession>((session, words, signal) =>
-      session.#admit((sender) => sender.send([valid(words)], AS_BUFFERS, { signal })),
-    );
-    const rejecting = (method: (...args: unknown[]) => unknown) =>
-      async function (this: ClientSession, ...args: unknown[]) {
-        return method.apply(this, args);
-      };
-    checkOtherMethods(blocking);
-    checkOtherMethods(ClientSession.prototype);
-    const methods = [
-      ...Object.entries(blocking).map(([name, method]) => [name, rejecting(method)] as const),
-      ...METHOD_NAMES.map((name) => [name, sending(name)] as const),
-      ...SCAN_NAMES.map((name) => [`${name}Iterator`, iterating(name)] as const),
-    ];
-    const isInstance = (self: unknown): boolean =>
-      typeof self === "object" && self !== null && #sender in self;
-    const bind = (owner: ClientSession, _: string, method: Method) =>
-      function (this: unknown, ...args: unknown[]): unknown {
-        return Reflect.apply(method, isInstance(this) ? this : owner, args);
-      };
-    inheritBound(ClientSession.prototype, { methods, isInstance, bind });
   }
 
   /** @internal */
   constructor(sender: Sender) {
-    this.#sender = sender;
-  }
-
-  #admit<Result>(call: (sender: Sender) => Promise<Result>): Promise<Result> {
-    return this.#sender.router.admit(() => call(this.#sender));
-  }
-
-  /** Like `#admit`, for a call that `quit` waits for anyway. It adds no promise of its own. */
-  #start(call: (sender: Sender) => Promise<unknown>): Promise<unknown> {
-    try {
-      this.#sender.router.assertOpen();
-      return call(this.#sender);
-    } catch (error) {
-      return Promise.reject(error);
-    }
-  }
-
-  /** Sends any command to the node that serves `key`. */
-  call(key: Text, ...words: Word[]): Promise<unknown> {
-    return this.#start((sender) => sender.send([valid(words)], AS_TEXT, { key }));
-  }
-
-  /** Like `call`, with Buffers for strings. */
-  callBuffer(key: Text, ...words: Word[]): Promise<unknown> {
-    return this.#start((sender) => sender.send([valid(words)], AS_BUFFERS, { key }));
-  }
-
-  /** Sends a command to one node: the one that serves its keys, if it has any. */
-  callAny(...words: Word[]): Promise<unknown> {
-    return this.#start((sender) => sender.send([valid(words)], AS_TEXT));
-  }
-
-  /** Sends a command to every primary, and returns their replies by address. */
-  async callAll(...words: Word[]): Promise<Map<string, unknown>> {
-    const replies = await this.#admit((sender) => sender.sendToAll(valid(words)));
-    return withText(replies) as Map<string, unknown>;
-  }
-
-  /** Runs a Lua script by its hash, and sends the source only where it may be missing. */
-  async runScript(
-    source: string,
-    keys: readonly Text[] = [],
-    args: readonly Word[] = [],
-  ): Promise<unknown> {
-    return this.#start((sender) =>
-      sender.runScript(valid(scriptWords(source, keys, arrayOf(args)))),
-    );
-  }
-
-  multi(): ClientTransaction {
-    return new Queue(this.#sender) as unknown as ClientTransaction;
-  }
-
-  /** Watches keys of one slot for one transaction, which runs only if none of them changes. */
-  async watch(...given: Many<Text>): Promise<ClientWatch> {
-    const keys = [...listOf(given)];
-    if (keys.length === 0) throw new TypeError("watch needs at least one key");
-    valid(["WATCH", ...keys]);
-    const sender = this.#sender;
-    const watch = await this.#admit(() => sender.watch(keys));
-    return {
-      multi(...args) {
-        checkSurplus("multi", args);
-        return new Queue(sender, watch) as unknown as ClientTransaction<[], null>;
-      },
-      unwatch: () => sender.watches.end(watch),
-    };
-  }
-
-  /** Asks one node. Resolves with "PONG". */
-  ping(): Promise<string> {
-    return this.callAny("PING") as Promise<string>;
-  }
-
-  async publish(channel: Text, message: Value): Promise<number> {
-    return this.#admit(async (sender) => sender.publish(valid(["PUBLISH", channel, message]), ""));
-  }
-
-  async spublish(channel: Text, message: Value): Promise<number> {
-    const words = ["SPUBLISH", channel, message];
-    return this.#admit(async (sender) => sender.publish(valid(words), channel, { key: channel }));
-  }
-}
-
-/** A client for a cluster, for shard owners, for scoped writers, or for one server. */
-export class ClusterClient extends ClientSession {
-  readonly #sender: Sender;
-
-  private constructor(sender: Sender) {
     super(sender);
     this.#sender = sender;
   }
@@ -281,16 +70,25 @@ export class ClusterClient extends ClientSession {
     second?: unknown,
     third: unknown = undefined,
   ): Promise<ClusterClient> {
-    const settings = settingsOf([first, second, third]);
-    const router = new Router(settings);
+    const sender = senderFor([first, second, third]);
     try {
-      const failure = await router.directory.refresh();
-      if (failure !== null) throw failure;
-      return new ClusterClient(new Sender(router, await readTraits(router), settings.readFrom));
+      await sender.intake.discover();
+      return new ClusterClient(sender);
     } catch (error) {
-      router.close();
+      sender.router.close();
       throw error;
     }
+  }
+
+  /** Resolves once a client of `createClient` has found its servers. Calls need not wait for it. */
+  async connect(options?: CallOptions): Promise<this> {
+    await this.#sender.intake.start(["HELLO"], takeSignal("connect", [options]), async () => {});
+    return this;
+  }
+
+  /** Whether the client has found its servers, and has lost its connection to no primary. */
+  get isReady(): boolean {
+    return this.#sender.router.status.isReady;
   }
 
   /** Returns a session, which reads from replicas but always sees its own writes. */
@@ -298,30 +96,80 @@ export class ClusterClient extends ClientSession {
     return new ClientSession(this.#sender.session());
   }
 
-  #listen(kind: Kind, names: string | readonly string[], listener: Listener): Promise<Subscriber> {
-    const channels = [names].flat().map((name) => name.toWellFormed());
-    const { router } = this.#sender;
-    return router.admit(() =>
-      new Subscription(router, kind, [...new Set(channels)], listener).start(),
-    );
+  async #listen(
+    kind: Kind,
+    channels: Channels,
+    listener: Listener | BufferListener,
+    options: CallOptions | undefined,
+    asBuffers = false,
+  ): Promise<Subscriber> {
+    if (typeof listener !== "function")
+      throw new TypeError(`the listener is ${kindOf(listener)}: a function`);
+    const names = ([channels].flat() as Text[]).map((name, i) => {
+      checkWord(name, i + 1);
+      return toBinary(typeof name === "object" ? name : String(name));
+    });
+    const hear = asBuffers ? (listener as BufferListener) : inText(listener as Listener);
+    const sender = this.#sender;
+    const words = [kind === "keyspace" ? "psubscribe" : kind];
+    return (await sender.intake.startSteps(words, takeSignal(kind, [options]), (oversight) =>
+      new Subscription(sender.router, kind, [...new Set(names)], hear).start(oversight),
+    )) as Subscriber;
   }
 
-  subscribe(channels: string | readonly string[], listener: Listener): Promise<Subscriber> {
-    return this.#listen("subscribe", channels, listener);
+  /** A signal ends only the wait for the subscription. `close()` ends the subscription. */
+  subscribe(channels: Channels, listener: Listener, options?: CallOptions): Promise<Subscriber> {
+    return this.#listen("subscribe", channels, listener, options);
   }
 
-  psubscribe(patterns: string | readonly string[], listener: Listener): Promise<Subscriber> {
-    return this.#listen("psubscribe", patterns, listener);
+  subscribeBuffer(
+    channels: Channels,
+    listener: BufferListener,
+    options?: CallOptions,
+  ): Promise<Subscriber> {
+    return this.#listen("subscribe", channels, listener, options, true);
+  }
+
+  psubscribe(patterns: Channels, listener: Listener, options?: CallOptions): Promise<Subscriber> {
+    return this.#listen("psubscribe", patterns, listener, options);
+  }
+
+  psubscribeBuffer(
+    patterns: Channels,
+    listener: BufferListener,
+    options?: CallOptions,
+  ): Promise<Subscriber> {
+    return this.#listen("psubscribe", patterns, listener, options, true);
   }
 
   /** Subscribes to shard channels, each at the node that serves its slot. */
-  ssubscribe(channels: string | readonly string[], listener: Listener): Promise<Subscriber> {
-    return this.#listen("ssubscribe", channels, listener);
+  ssubscribe(channels: Channels, listener: Listener, options?: CallOptions): Promise<Subscriber> {
+    return this.#listen("ssubscribe", channels, listener, options);
+  }
+
+  ssubscribeBuffer(
+    channels: Channels,
+    listener: BufferListener,
+    options?: CallOptions,
+  ): Promise<Subscriber> {
+    return this.#listen("ssubscribe", channels, listener, options, true);
   }
 
   /** Subscribes to patterns such as `__keyevent@0__:*` on every primary and scope writer. */
-  subscribeKeyspace(patterns: string | readonly string[], listener: Listener): Promise<Subscriber> {
-    return this.#listen("keyspace", patterns, listener);
+  subscribeKeyspace(
+    patterns: Channels,
+    listener: Listener,
+    options?: CallOptions,
+  ): Promise<Subscriber> {
+    return this.#listen("keyspace", patterns, listener, options);
+  }
+
+  subscribeKeyspaceBuffer(
+    patterns: Channels,
+    listener: BufferListener,
+    options?: CallOptions,
+  ): Promise<Subscriber> {
+    return this.#listen("keyspace", patterns, listener, options, true);
   }
 
   /** Closes all connections and subscriptions. Pending calls reject. */
@@ -342,4 +190,18 @@ export class ClusterClient extends ClientSession {
   [Symbol.asyncDispose](): Promise<void> {
     return this.#sender.router.quit();
   }
+}
+
+/**
+ * Like `ClusterClient.connect`, but returns at once, and connects in the background until a server
+ * answers. Calls wait for that, each for up to `timeoutMs`.
+ */
+export function createClient(
+  address: string | (ConnectOptions & ServerAddress),
+  portOrOptions?: number | ConnectOptions,
+  options?: ConnectOptions,
+): ClusterClient {
+  const sender = senderFor([address, portOrOptions, options]);
+  sender.router.startup.keepTrying(() => sender.intake.discover());
+  return new ClusterClient(sender);
 }

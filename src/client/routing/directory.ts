@@ -2,7 +2,7 @@
  * Who serves what, as far as the client knows: slots in a cluster, the primary and its replicas
  * without one, and the writers of scopes. Redirects patch it at once; a refresh reads it anew.
  */
-import { writeAscii } from "../../base/bytes.ts";
+import { toBinary, writeAscii } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
 import { jittered, nowMs, sleep } from "../../env/client-time.ts";
 import { SLOTS } from "../../limits.ts";
@@ -11,7 +11,10 @@ import { ConnectionError, ReplyError } from "../client-errors.ts";
 import type { Word } from "../connection.ts";
 import type { Peers } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
-import { bytesOf, checked, infoOf, itemsOf, mapOf, numberOf, stringOf } from "../reply-values.ts";
+import { bytesOf, infoOf, itemsOf, mapOf, numberOf, stringOf } from "../reply-values.ts";
+import type { Topology } from "./client-types.ts";
+import { Deployment, type Survey } from "./deployment.ts";
+import { addressIn, askNode, type Report, roleIn, SCOPE_QUESTIONS } from "./node-report.ts";
 
 export type Shard = { readonly primary: string; readonly replicas: readonly string[] };
 /** Puts a question to one node. */
@@ -45,14 +48,18 @@ export function isDialable(address: string): boolean {
   return !address.startsWith("?:");
 }
 
-function addressIn([host, port]: readonly ServerReply[], asked: string): string {
-  return normalAddress(`${stringOf(host)}:${stringOf(port)}`, asked);
-}
-
 /** Whether a reply of CLUSTER SLOTS names the node that gave it. An error proves nothing. */
 function isIn(slots: ServerReply, address: string): boolean {
   const nodes = itemsOf(slots).flatMap((range) => itemsOf(range).slice(2));
   return slots.mark === "-" || nodes.some((node) => addressIn(itemsOf(node), address) === address);
+}
+
+function matchOf<Entry extends Pick<Scope, "prefix">>(
+  entries: readonly Entry[],
+  key: Word,
+): Entry | undefined {
+  const bytes = bytesOfWord(key);
+  return entries.find(({ prefix }) => prefix.every((byte, i) => byte === bytes[i]));
 }
 
 export class Directory {
@@ -66,6 +73,11 @@ export class Directory {
   readonly suspects: Map<string, number> = new Map();
   /** Longest prefix first. */
   scopes: readonly Scope[] = [];
+  readonly deployment: Deployment;
+  /** Called when the primaries or replicas may have changed. */
+  onChange: () => void = () => {};
+  /** Like `scopes`, with those that have no writer. */
+  #prefixes: readonly { readonly prefix: Buffer; readonly name: string }[] = [];
   /** The members of a quorum, any of which may be the next primary. */
   #members: string[] = [];
   /**
@@ -82,22 +94,28 @@ export class Directory {
   #nextRefreshMs = 0;
   /** Infinity while `lookForReplicas` asks, and once the server has denied ROLE. */
   #nextLookMs = 0;
+  /** The former primaries that `lookForReturns` is asking. */
+  readonly #sought = new Set<string>();
   /** False once a server has not known SCOPE, so that its error counters stay quiet. */
   #hasScopes = true;
   /** The nodes that any map of the cluster has named. */
   readonly #named = new Set<string>();
 
   /** `peers` are for the directory alone, so that its questions never queue behind commands. */
-  constructor(peers: Peers, seeds: readonly string[]) {
+  constructor(peers: Peers, seeds: readonly string[], graceMs: number) {
+    this.deployment = new Deployment(seeds, graceMs);
     this.#peers = peers;
     this.#seeds = seeds;
     this.informant = seeds[0]!;
   }
 
   scopeOf(key: Word): { address: string } | undefined {
-    if (this.scopes.length === 0) return undefined;
-    const bytes = bytesOfWord(key);
-    return this.scopes.find(({ prefix }) => prefix.every((byte, i) => byte === bytes[i]));
+    return this.scopes.length === 0 ? undefined : matchOf(this.scopes, key);
+  }
+
+  /** The prefix of a key's scope, also while that has no writer. */
+  prefixOf(key: Word): string | undefined {
+    return this.#prefixes.length === 0 ? undefined : matchOf(this.#prefixes, key)?.name;
   }
 
   /** With scopes, the member that writes a key. */
@@ -122,10 +140,24 @@ export class Directory {
 
   /** The nodes that serve something. */
   nodes(): string[] {
-    const shards = [...new Set(this.shards)].flatMap((shard) =>
-      shard ? [shard.primary, ...shard.replicas] : [],
-    );
+    const runs = this.isCluster
+      ? this.shards.filter((shard, slot) => shard !== this.shards[slot - 1])
+      : [this.shards[0]];
+    const shards = runs.flatMap((shard) => (shard ? [shard.primary, ...shard.replicas] : []));
     return [...new Set([...shards, ...this.scopes.map(({ address }) => address)])];
+  }
+
+  topology(): Topology {
+    const writers = this.scopes.map(({ address }) => address);
+    const primaries = [...new Set([...this.primaries().keys(), ...writers])].sort();
+    const replicas = this.nodes().filter((address) => !primaries.includes(address));
+    return { primaries, replicas: replicas.sort() };
+  }
+
+  /** Whether the client has left this server for another, outside a cluster or quorum. */
+  hasAbandoned(address: string): boolean {
+    const { kind, primary } = this.deployment;
+    return kind === "single" && address !== primary && !this.nodes().includes(address);
   }
 
   #candidates(): string[] {
@@ -137,11 +169,10 @@ export class Directory {
     if (this.isLone) return;
     const [address = this.informant] = this.primaries().keys();
     if (this.#elected !== "") {
-      const hasAnswered = await this.#askScopes(peers, address).then(
-        () => true,
-        () => false,
-      );
-      if (!hasAnswered || this.#elected !== this.#mapped) await this.refresh();
+      const replies = await peers.send(address, SCOPE_QUESTIONS).catch(() => null);
+      if (replies !== null) this.#takeScopes(replies);
+      this.onChange();
+      if (replies === null || this.#elected !== this.#mapped) await this.refresh();
       return;
     }
     const question = this.isCluster ? ["CLUSTER", "SLOTS"] : ["ROLE"];
@@ -151,6 +182,7 @@ export class Directory {
       (this.isCluster
         ? this.#takeSlots(reply, address) && this.primaries().has(address)
         : stringOf(itemsOf(reply)[0]) === "master");
+    this.onChange();
     if (!isSure) await this.refresh();
   }
 
@@ -171,18 +203,48 @@ export class Directory {
     return hasLeft;
   }
 
-  /** Asks a lone server whether it has got a replica since. */
+  /** Outside a cluster or quorum, asks the primary whether its role or its replicas have changed. */
   async lookForReplicas(): Promise<void> {
-    if (nowMs() < this.#nextLookMs) return;
+    const { primary } = this.deployment;
+    if (primary === null || nowMs() < this.#nextLookMs) return;
     this.#nextLookMs = Infinity;
     let gapMs = LOOK_GAP_MS;
-    const reply = await this.#peers.ask(this.informant, "ROLE").catch((error: Error) => {
+    const reply = await this.#peers.ask(primary, "ROLE").catch((error: Error) => {
       if (error instanceof ReplyError) gapMs = REFUSED_LOOK_GAP_MS;
       return null;
     });
     if (reply?.mark === "-" && !/^(?:LOADING|BUSY) /.test(stringOf(reply))) return;
     this.#nextLookMs = nowMs() + gapMs;
-    if (itemsOf(itemsOf(reply ?? undefined)[2]).length > 0) await this.refresh();
+    const isNews =
+      reply === null
+        ? !this.isLone && gapMs === LOOK_GAP_MS
+        : reply.mark !== "-" && this.deployment.isNews(roleIn(reply, primary));
+    if (!isNews) return;
+    const known = this.nodes();
+    await this.refresh();
+    for (const address of this.nodes()) if (!known.includes(address)) void this.#tryOut(address);
+  }
+
+  /** A new replica may announce an address that leads nowhere from here. Reads then avoid it. */
+  async #tryOut(address: string): Promise<void> {
+    await this.#ask(address, false).catch(() => this.suspects.set(address, nowMs()));
+  }
+
+  /** Asks the primaries that the client has left whether they are back. */
+  lookForReturns(): void {
+    const look = async (address: string): Promise<void> => {
+      this.#sought.add(address);
+      const reply = await this.#peers.ask(address, "ROLE").catch((error: Error) => error);
+      // A server that refuses the login is another one, and is not asked again.
+      if (reply instanceof ReplyError) return;
+      if (!(reply instanceof Error)) {
+        await this.#refreshing;
+        this.deployment.noteReturn(address);
+        await this.refresh();
+      }
+      this.#sought.delete(address);
+    };
+    for (const address of this.deployment.left) if (!this.#sought.has(address)) void look(address);
   }
 
   /** See `Peers.isAlive`. */
@@ -204,74 +266,79 @@ export class Directory {
 
   async #askAround(willRepeat: boolean): Promise<Error | null> {
     if (nowMs() < this.#nextRefreshMs) await sleep(this.#nextRefreshMs - nowMs());
+    // At the start, the program's own address comes first.
+    const spread = (i: number): number => (this.deployment.kind === null ? i : jittered(1));
     const ranked = this.#candidates()
-      .map((address) => ({ address, rank: (this.suspects.get(address) ?? 0) + jittered(1) }))
-      .sort((a, b) => a.rank - b.rank);
+      .map((address, i) => ({ address, rank: (this.suspects.get(address) ?? 0) + spread(i) }))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ address }) => address);
     const causes: string[] = [];
     let opinions = 0;
-    let refusal: ReplyError | null = null;
-    for (const { address } of ranked) {
-      try {
-        const isComplete = await this.#ask(address);
-        this.informant = address;
+    let refusal = null as ReplyError | null;
+    const reject = (address: string, cause: string): void => {
+      this.suspects.set(address, nowMs());
+      causes.push(cause);
+    };
+    const survey: Survey = {
+      ask: (address) =>
+        this.#ask(address, willRepeat).catch((error: Error) => {
+          const { message } = error;
+          if (error instanceof ReplyError && REFUSED_LOGIN.test(message)) refusal = error;
+          reject(address, error instanceof ConnectionError ? message : `${address}: ${message}`);
+          return null;
+        }),
+      reject: (address, why) => reject(address, `${address}: ${why}`),
+      adopt: async (report) => {
+        opinions++;
+        const isComplete = await this.#adopt(report);
+        this.informant = report.address;
         this.isLone = !this.isCluster && this.#candidates().length === 1;
-        if (isComplete || ++opinions === OPINIONS_MAX) return null;
-      } catch (error) {
-        const { message } = error as Error;
-        this.suspects.set(address, nowMs());
-        if (error instanceof ReplyError && REFUSED_LOGIN.test(message)) refusal = error;
-        causes.push(error instanceof ConnectionError ? message : `${address}: ${message}`);
-      } finally {
-        if (!willRepeat) this.#peers.drop(address);
-      }
-    }
+        return isComplete || opinions >= OPINIONS_MAX;
+      },
+    };
+    await this.deployment.find(survey, ranked);
+    this.onChange();
     if (opinions > 0) return null;
     const text = `No node tells who serves the keys. ${causes.join("; ")}`;
     if (refusal === null) return new ConnectionError("UNREACHABLE", text);
     return causes.length === 1 ? refusal : new ReplyError(`${refusal.code} ${text}`);
   }
 
+  async #ask(address: string, willRepeat: boolean): Promise<Report> {
+    const { kind } = this.deployment;
+    const isLone = this.#candidates().length === 1;
+    try {
+      return await askNode(this.#peers, address, { kind, hasScopes: this.#hasScopes, isLone });
+    } finally {
+      if (!willRepeat) this.#peers.drop(address);
+    }
+  }
+
   /** Returns whether the answer covered every slot. */
-  async #ask(address: string): Promise<boolean> {
-    const [slots, hello] = await this.#peers.send(address, [
-      ["CLUSTER", "SLOTS"],
-      ["HELLO", 3],
-    ]);
-    const isMember = stringOf(mapOf(checked(hello!)).get("mode")) === "cluster";
-    if (isMember) checked(slots!);
-    this.isCluster = slots!.mark !== "-";
-    if (this.#hasScopes) await this.#askScopes(this.#peers, address);
+  async #adopt({ address, follows, replicas, scopes, slots }: Report): Promise<boolean> {
+    this.isCluster = slots !== null;
+    if (scopes !== null) this.#takeScopes(scopes);
     const elected = this.#elected;
-    if (this.isCluster && elected !== "" && elected !== address) {
+    const isDelegate = elected !== "" && elected !== address;
+    if (slots !== null && isDelegate) {
       const theirs = await this.#peers.ask(elected, "CLUSTER", "SLOTS").catch(() => null);
       this.#peers.drop(elected);
       this.#mapped = elected;
       if (theirs !== null && this.#takeSlots(theirs, elected)) return true;
     }
-    this.#mapped = this.isCluster ? address : elected;
-    if (this.isCluster) return this.#takeSlots(slots!, address);
-    let primary = address;
-    let role = itemsOf(await this.#peers.ask(address, "ROLE"));
-    if (elected !== "" && elected !== address) [primary, role] = [elected, []];
-    else if (stringOf(role[0]) === "slave") {
-      if (numberOf(role[2]) === 0) return false;
-      primary = addressIn(role.slice(1), address);
-      role = [];
-    }
+    this.#mapped = slots !== null ? address : elected;
+    if (slots !== null) return this.#takeSlots(slots, address);
+    const primary = isDelegate ? elected : (follows ?? address);
+    if (primary === "") return false;
     const known = this.shards[0]?.primary === primary ? this.shards[0].replicas : [];
-    const replicas =
-      primary === address
-        ? itemsOf(role[2]).map((each) => addressIn(itemsOf(each), address))
-        : [...new Set([...known, address])];
-    this.shards.fill({ primary, replicas });
+    this.shards.fill({
+      primary,
+      replicas: primary === address ? replicas : [...new Set([...known, address])],
+    });
     return true;
   }
 
-  async #askScopes(peers: Peers, address: string): Promise<void> {
-    const [scopes, members] = await peers.send(address, [
-      ["SCOPE", "LIST"],
-      ["QUORUM", "MEMBERS"],
-    ]);
+  #takeScopes([scopes, members]: readonly ServerReply[]): void {
     this.#hasScopes = ![scopes, members].every((reply) => stringOf(reply).startsWith("ERR"));
     const rows = itemsOf(members).map(mapOf);
     const addresses = rows.map((row) => normalAddress(stringOf(row.get("address"))));
@@ -279,14 +346,14 @@ export class Directory {
     if (scopes!.mark === "-") return;
     const primary = rows.findIndex((row) => stringOf(row.get("role")) === "primary");
     this.#elected = itemsOf(scopes).length > 0 ? (addresses[primary] ?? "") : "";
-    this.scopes = itemsOf(scopes)
+    const all = itemsOf(scopes)
       .map(mapOf)
-      .filter((scope) => stringOf(scope.get("address")) !== "")
-      .map((scope) => ({
-        prefix: bytesOf(scope.get("prefix")),
-        address: normalAddress(stringOf(scope.get("address"))),
-      }))
+      .map((row) => ({ prefix: bytesOf(row.get("prefix")), writer: stringOf(row.get("address")) }))
       .sort((a, b) => b.prefix.length - a.prefix.length);
+    this.#prefixes = all.map(({ prefix }) => ({ prefix, name: toBinary(prefix) }));
+    this.scopes = all
+      .filter(({ writer }) => writer !== "")
+      .map(({ prefix, writer }) => ({ prefix, address: normalAddress(writer) }));
   }
 
   /** Slots that the answer leaves out keep their last owner. */

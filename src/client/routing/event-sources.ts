@@ -83,9 +83,9 @@ export class EventSources {
   }
 
   /** Whether this node is the one to report this event. */
-  admits(address: string, channel: string, message: string): boolean {
+  admits(address: string, channel: Buffer, message: Buffer): boolean {
     if (this.#scopes.length === 0) return true;
-    const key = keyIn(channel, message);
+    const key = keyIn(String(channel), String(message));
     const writer = this.#scopes.find(({ prefix }) => key?.startsWith(prefix))?.address ?? null;
     if (address === writer) this.#reporting.add(writer);
     if (writer !== null && this.#reporting.has(writer)) return address === writer;

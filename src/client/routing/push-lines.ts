@@ -1,8 +1,12 @@
-/** The connections that carry all of a client's subscriptions, one for each node. */
+/**
+ * The connections that carry all of a client's subscriptions, one for each node.
+ * The names of channels are binary strings, with one character for each byte.
+ */
 
-import { AS_TEXT } from "../../api/reply-decoder.ts";
+import { AS_BUFFERS } from "../../api/reply-decoder.ts";
+import { latin1, latin1Bytes } from "../../base/bytes.ts";
 import { unixMs } from "../../env/client-time.ts";
-import type { Connection } from "../connection.ts";
+import type { Connection, Word } from "../connection.ts";
 import { exchange, type Peers } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
 import { checked, valueOf } from "../reply-values.ts";
@@ -11,7 +15,7 @@ export type Verb = "subscribe" | "psubscribe" | "ssubscribe";
 
 /** A subscription, as a line sees it. */
 export type Tenant = {
-  heard(message: string, channel: string, line: PushLine): void;
+  heard(message: Buffer, channel: Buffer, line: PushLine): void;
   /** The server has ended the subscription to this name, or the line has broken. */
   lost(line: PushLine, name: string): void;
 };
@@ -24,6 +28,10 @@ type Topic = {
 
 /** A line that was heard this recently is not pinged. */
 const QUIET_MS = 1000;
+
+function binaryOf(item: unknown): string {
+  return Buffer.isBuffer(item) ? latin1(item, 0, item.length) : "";
+}
 
 export class PushLine {
   readonly address: string;
@@ -41,7 +49,7 @@ export class PushLine {
     this.#patienceMs = patienceMs;
     // One step late, like a confirmation in `join`, so that both keep the server's order.
     connection.onPush = (bytes, start) =>
-      void Promise.resolve(valueOf(bytes, start, AS_TEXT)).then((push) => this.#heard(push));
+      void Promise.resolve(valueOf(bytes, start, AS_BUFFERS)).then((push) => this.#heard(push));
     void connection.ended.then(() => {
       for (const key of this.#topics.keys()) this.#lose(key);
     });
@@ -53,7 +61,7 @@ export class PushLine {
     const topic = this.#topics.get(key) ?? { name, tenants: new Map() };
     this.#topics.set(key, topic);
     topic.tenants.set(tenant, false);
-    const asked = this.#ask(verb, name);
+    const asked = this.#ask(verb, latin1Bytes(name));
     void this.#connection.answered().then(() => {
       if (topic.tenants.has(tenant)) topic.tenants.set(tenant, true);
     });
@@ -70,7 +78,7 @@ export class PushLine {
     if (!tenants?.delete(tenant) || tenants.size > 0) return;
     this.#topics.delete(key);
     // If it is refused, the messages still come, and are dropped here.
-    this.#ask(verb.replace("sub", "unsub"), name).catch(() => {});
+    this.#ask(verb.replace("sub", "unsub"), latin1Bytes(name)).catch(() => {});
   }
 
   /** Rejects if the line is dead, or the node refuses. */
@@ -92,24 +100,31 @@ export class PushLine {
   }
 
   /** Returns an error reply like any other. */
-  async request(...words: string[]): Promise<ServerReply> {
+  async request(...words: Word[]): Promise<ServerReply> {
     const [reply] = await exchange(this.#connection, this.address, [words], this.#patienceMs);
     this.heardMs = unixMs();
     return reply!;
   }
 
-  async #ask(...words: string[]): Promise<void> {
+  async #ask(...words: Word[]): Promise<void> {
     checked(await this.request(...words));
   }
 
   #heard(push: unknown): void {
     if (!Array.isArray(push)) return;
-    const [kind = "", name, ...rest] = push.map(String);
+    const [kind = "", name] = push.slice(0, 2).map(binaryOf);
     if (kind === "sunsubscribe") this.#lose(`ssubscribe ${name}`);
     if (!kind.endsWith("message")) return;
     const topic = this.#topics.get(`${kind.replace("message", "subscribe")} ${name}`);
-    for (const [tenant, isConfirmed] of topic?.tenants ?? [])
-      if (isConfirmed) tenant.heard(rest.at(-1)!, rest.at(-2) ?? name!, this);
+    const [channel, message] = push.slice(-2) as [Buffer, Buffer];
+    let isShared = false;
+    for (const [tenant, isConfirmed] of topic?.tenants ?? []) {
+      if (!isConfirmed) continue;
+      // A listener may change the bytes that it gets.
+      if (isShared) tenant.heard(Buffer.from(message), Buffer.from(channel), this);
+      else tenant.heard(message, channel, this);
+      isShared = true;
+    }
   }
 
   #lose(key: string): void {

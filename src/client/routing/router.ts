@@ -2,37 +2,48 @@
 
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { nowMs, repeat, within } from "../../env/client-time.ts";
+import { SLOTS } from "../../limits.ts";
+import { VERSION } from "../../version.ts";
 import { normalAddress } from "../addresses.ts";
-import { ConnectionError, closedError } from "../client-errors.ts";
-import { lowerWord } from "../command-info.ts";
-import { Peers } from "../peers.ts";
+import { ConnectionError, closedError, isClientError } from "../client-errors.ts";
+import { commandName, lowerWord } from "../command-info.ts";
+import type { Connection } from "../connection.ts";
+import { Peers, type Request } from "../peers.ts";
 import { BlockedCalls } from "./blocked-call.ts";
 import { Call, type Errand, type Target } from "./call.ts";
+import { Backlog, type BacklogHost, Lane } from "./call-backlog.ts";
 import type { ClientSettings } from "./client-settings.ts";
+import { ClientStatus } from "./client-status.ts";
 import { Directory, isDialable, slotOf } from "./directory.ts";
 import { LatePops } from "./late-pops.ts";
 import { PushLines } from "./push-lines.ts";
+import { DEMOTED, OUTDATED, PASSING, REDIRECT } from "./retry-rules.ts";
 import { SentScripts } from "./sent-scripts.ts";
+import { Startup } from "./startup.ts";
 import { WriteWaits } from "./write-waits.ts";
 
-/** Refusals that pass by themselves, and those that mean that the directory is out of date. */
-const PASSING = /^(TRYAGAIN|QUIESCED) /;
-const OUTDATED =
-  /^(CLUSTERDOWN|LOADING|MASTERDOWN|STALE|READONLY|MOVED|ASK) |^NOREPLICAS .*fenced|^UNBLOCKED .*state changed/;
-/** The address may lead to the new primary by now. */
-const DEMOTED = /^READONLY |^UNBLOCKED .*state changed/;
-const REDIRECT = /^(?:(MOVED|ASK) (\d+)|MISDIRECTED writer is) (\S*:\d+)$/;
-/** An error from inside a script, which may have written before it. A replica has not. */
-const MID_SCRIPT = /^(?!READONLY).* script: /;
 const STALL_MS = 1000;
 const SUSPECT_MS = 5000;
 const REFRESH_PATIENCE_MS = 5000;
+/** The longest that known nodes may take to restart before the client considers a doubtful one. */
+const GRACE_MS_MAX = 5000;
 /** While a server keeps answering READONLY, its address is dialed at most this often. */
 const REDIAL_MS = 200;
 /** No node redirects PUBLISH, not even a removed one. So a publisher checks the map this often. */
 const PUBLISH_CHECK_MS = 2000;
 
-export class Router {
+/** What each connection says about itself. A server may refuse it. */
+function introductionOf({ name }: ClientSettings): Request[] {
+  const library = [
+    ["CLIENT", "SETINFO", "LIB-NAME", "zerohop"],
+    ["CLIENT", "SETINFO", "LIB-VER", VERSION],
+  ];
+  return name === undefined ? library : [["CLIENT", "SETNAME", name], ...library];
+}
+
+export class Router implements BacklogHost {
+  readonly backlog: Backlog = new Backlog(this);
+  readonly status: ClientStatus = new ClientStatus();
   readonly peers: Peers;
   readonly directory: Directory;
   readonly pushLines: PushLines;
@@ -41,9 +52,15 @@ export class Router {
   readonly blockedCalls: BlockedCalls;
   readonly writeWaits: WriteWaits;
   readonly redirectsMax: number;
+  readonly startup: Startup;
+  readonly settings: ClientSettings;
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
   readonly #stopWatching: () => void;
+  /** By slot, with one more for a cluster's calls without keys; and by a scope's prefix. */
+  readonly #lanes = new Map<number | string, Lane>();
+  /** The lane of all keys outside a cluster. */
+  readonly #onlyLane = new Lane();
   #turn = 0;
   #redialedMs = -Infinity;
   #checkedMs: number = nowMs();
@@ -56,14 +73,23 @@ export class Router {
   constructor(options: ClientSettings) {
     this.timeoutMs = options.timeoutMs;
     this.redirectsMax = options.retries;
-    this.peers = new Peers(options, this.timeoutMs, [["HELLO", 3]]);
-    this.#readers = new Peers(options, this.timeoutMs, [["HELLO", 3], ["READONLY"]]);
+    this.settings = options;
+    this.startup = new Startup(this.timeoutMs);
+    const introduction = introductionOf(options);
+    const greeting = [["HELLO", 3], ...introduction];
+    this.peers = new Peers(options, this.timeoutMs, greeting);
+    this.#readers = new Peers(options, this.timeoutMs, [...greeting, ["READONLY"]]);
     // The copy inherits the getter of `tls`.
     const access = Object.create(options, { db: { value: 0 } }) as ClientSettings;
-    this.directory = new Directory(
-      new Peers(access, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS)),
+    const directory = (this.directory = new Directory(
+      new Peers(access, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS), introduction),
       options.seeds,
-    );
+      Math.min(this.timeoutMs / 4, GRACE_MS_MAX),
+    ));
+    directory.onChange = () => this.status.noteTopology(directory.topology());
+    this.peers.observer = this.status;
+    for (const peers of [this.peers, this.#readers])
+      peers.verify = (address, ask) => directory.deployment.verify(address, ask);
     this.pushLines = new PushLines(this.peers, this.timeoutMs);
     this.writeWaits = new WriteWaits(this.peers, this.directory, this.timeoutMs);
     const latePops = new LatePops((words, key) =>
@@ -73,7 +99,42 @@ export class Router {
       ),
     );
     this.blockedCalls = new BlockedCalls(this.timeoutMs, latePops, this.directory);
-    this.#stopWatching = repeat(STALL_MS / 2, () => void this.#dropReplaced());
+    this.#stopWatching = repeat(STALL_MS / 2, () => this.#watch());
+  }
+
+  #watch(): void {
+    const { directory } = this;
+    if (this.startup.phase !== "done") return;
+    for (const address of this.status.lostPrimaries()) this.dial(address, () => {});
+    if (directory.deployment.hasStandbys) void directory.lookForReplicas();
+    directory.lookForReturns();
+    void this.#dropReplaced();
+  }
+
+  connectionTo(address: string): Connection | null {
+    return this.peers.sharedIfOpen(address);
+  }
+
+  dial(address: string, done: (error: Error | null, mayPass: boolean) => void): void {
+    const target: Target = { address, kind: "primary" };
+    this.peers.share(address, {
+      use: () => done(null, true),
+      failed: (error) => {
+        const mayPass = this.mayRetry(true, error, target);
+        // A server that refuses the login may be another one, at an address that was reused.
+        if (!mayPass && !this.directory.isLone && !this.peers.isClosed)
+          void this.directory.refresh();
+        done(this.explained(error, target), mayPass);
+      },
+    });
+  }
+
+  laneOf({ key, slot }: Errand): Lane {
+    const { directory } = this;
+    const prefix = key === undefined ? undefined : directory.prefixOf(key);
+    if (prefix === undefined && !directory.isCluster) return this.#onlyLane;
+    const id = prefix ?? slot ?? SLOTS;
+    return this.#lanes.get(id) ?? this.#lanes.set(id, new Lane()).get(id)!;
   }
 
   /** A machine that lost power closes nothing. Its calls end once another node has its place. */
@@ -94,18 +155,22 @@ export class Router {
     }
   }
 
-  choose({ slot, key, prefersReplica, written }: Errand, isFirst: boolean): Target {
-    const { shards, suspects, informant } = this.directory;
-    const scope = key === undefined ? undefined : this.directory.scopeOf(key);
+  /** After a failure, a cluster's call without keys goes to a node that has answered lately. */
+  primaryFor({ slot, key }: Errand, hasFailed: boolean): Target {
+    const { directory } = this;
+    const scope = key === undefined ? undefined : directory.scopeOf(key);
     const shard =
-      slot === null && !isFirst && this.directory.isCluster ? undefined : shards[slot ?? 0];
-    if (prefersReplica && isFirst && scope === undefined && written?.token !== null) {
-      const sound = shard?.replicas.filter(
-        (each) => nowMs() - (suspects.get(each) ?? -Infinity) > SUSPECT_MS,
-      );
-      if (sound?.length) return { address: sound[this.#turn++ % sound.length]!, kind: "replica" };
-    }
-    return { address: scope?.address ?? shard?.primary ?? informant, kind: "primary" };
+      slot === null && hasFailed && directory.isCluster ? undefined : directory.shards[slot ?? 0];
+    return { address: scope?.address ?? shard?.primary ?? directory.informant, kind: "primary" };
+  }
+
+  #replicaFor({ slot, key, written }: Errand): Target | null {
+    const { shards, suspects } = this.directory;
+    if (written?.token === null || this.directory.scopeOf(key!) !== undefined) return null;
+    const sound = shards[slot ?? 0]?.replicas.filter(
+      (each) => nowMs() - (suspects.get(each) ?? -Infinity) > SUSPECT_MS,
+    );
+    return sound?.length ? { address: sound[this.#turn++ % sound.length]!, kind: "replica" } : null;
   }
 
   peersOf({ kind }: Target): Peers {
@@ -129,16 +194,15 @@ export class Router {
     return { address, kind: "primary" };
   }
 
-  /** Whether the errand may be sent again. Starts a refresh if the directory may be to blame. */
-  mayRetry(errand: Errand, error: Error, { address, kind }: Target): boolean {
+  /** Whether a call may be sent again. Starts a refresh if the directory may be to blame. */
+  mayRetry(isRead: boolean, error: Error, { address, kind }: Target): boolean {
     if (error instanceof ConnectionError) {
       if (this.peers.isClosed || error.code === "CLOSED") return false;
       this.directory.suspects.set(address, nowMs());
       void this.directory.refresh();
-      return errand.isRead || error.code === "UNREACHABLE";
+      return isRead || error.code === "UNREACHABLE";
     }
     if (kind === "replica") return true;
-    if (MID_SCRIPT.test(error.message)) return false;
     if (!OUTDATED.test(error.message)) return PASSING.test(error.message);
     if (DEMOTED.test(error.message) && nowMs() - this.#redialedMs > REDIAL_MS) {
       this.#redialedMs = nowMs();
@@ -170,12 +234,19 @@ export class Router {
 
   run(errand: Errand, reading: Reading): Promise<unknown> {
     this.#checkMapFor(errand);
-    return new Call(this, errand, reading, this.choose(errand, true)).start();
+    if (errand.awaits === "writes") this.peers.sparesWitnesses = true;
+    const replica = errand.prefersReplica ? this.#replicaFor(errand) : null;
+    return new Call(this, errand, reading, replica ?? this.primaryFor(errand, false)).start();
   }
 
-  /** Throws once `quit` was called. Calls of the application ask first. */
+  /** It has found its servers, and takes further calls. */
+  get isRunning(): boolean {
+    return this.startup.phase === "done" && this.#quitting === null;
+  }
+
+  /** Throws once `quit` or `close` was called. Calls of the application ask first. */
   assertOpen(): void {
-    if (this.#quitting !== null) throw closedError();
+    if (this.#quitting !== null || this.peers.isClosed) throw closedError();
   }
 
   /** `quit` waits for all that has begun and not ended. */
@@ -188,11 +259,13 @@ export class Router {
   }
 
   /** Runs a call of the application that has several steps. */
-  async admit<Result>(call: () => Promise<Result>): Promise<Result> {
-    this.assertOpen();
+  async admit<Result>(words: Request, call: () => Promise<Result>): Promise<Result> {
     this.begun();
     try {
       return await call();
+    } catch (error) {
+      if (isClientError(error)) error.command ??= commandName(words);
+      throw error;
     } finally {
       this.ended();
     }
@@ -210,8 +283,11 @@ export class Router {
 
   close(): void {
     this.#stopWatching();
+    this.status.close();
+    this.startup.close();
     this.peers.close();
     this.#readers.close();
     this.directory.close();
+    this.backlog.fail(closedError());
   }
 }

@@ -1,12 +1,10 @@
-/** Turns commands into errands: finds their keys, and splits those that span slots or nodes. */
+/** Turns commands for one node into errands: finds their keys, and notes a session's writes. */
 
-import type { PreparedCall } from "../../api/methods.ts";
-import { AS_BUFFERS, AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
-import { upperText } from "../../base/bytes.ts";
-import { ConnectionError, ReplyError } from "../client-errors.ts";
+import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
+import { ReplyError } from "../client-errors.ts";
 import {
   blocks,
-  CommandInfo,
+  firstKeyOf,
   type Info,
   keysOf,
   timeoutIn,
@@ -14,76 +12,18 @@ import {
 } from "../command-info.ts";
 import type { Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
-import { checked, fieldsOf } from "../reply-values.ts";
 import type { Errand, Written } from "./call.ts";
 import { bytesOfWord, slotOf } from "./directory.ts";
+import { Intake } from "./intake.ts";
+import type { Oversight } from "./oversight.ts";
+import { Publisher } from "./publisher.ts";
 import type { Router } from "./router.ts";
+import type { SendHost, Sending } from "./sending.ts";
+import { Traits } from "./server-traits.ts";
+import { Spreader } from "./spreader.ts";
 import { type OpenWatch, Watches } from "./watches.ts";
 
-/** What the servers have said about themselves. */
-export type Traits = {
-  readonly commands: CommandInfo;
-  readonly hasOwners: boolean;
-  /** Shard owners that serve commands over several slots, or that each show all keys. */
-  takesCrossSlot: boolean;
-  sharesKeyspace: boolean;
-};
-
-type Sending = Pick<Errand, "answeredBy" | "hash" | "retryMs" | "signal"> & {
-  readonly slot?: number;
-  readonly key?: Word;
-  /** The caller has checked that the first key stands for all. */
-  readonly isWhole?: boolean;
-  readonly isAtomic?: boolean;
-  readonly watch?: OpenWatch | undefined;
-};
-
 const PLAINLY: Sending = { isWhole: false };
-const WHOLE: Sending = { isWhole: true };
-
-/** Primaries, each with one of its slots. */
-type Holders = [address: string, slot: number][];
-
-type Merge = (values: unknown[]) => unknown;
-
-const total: Merge = (values) => (values as number[]).reduce((a, b) => a + b, 0);
-const SPLIT = new Set(["del", "unlink", "exists", "touch", "mget"]);
-/** A member reads any key from its own copy, but deletes only those that it writes. */
-const SPLIT_BY_WRITER = new Set(["del", "unlink"]);
-const EVERYWHERE = new Map<string, Merge>([
-  ["dbsize", total],
-  ["keys", (values) => values.flat()],
-  ["flushall", ([ok]) => ok],
-  ["flushdb", ([ok]) => ok],
-  [
-    "randomkey",
-    (values) => {
-      const keys = values.filter((key) => key !== null) as Buffer[];
-      // The keys are random, and so is the sum of their slots.
-      return keys[(total(keys.map(slotOf)) as number) % keys.length] ?? null;
-    },
-  ],
-]);
-
-/** The commands that may go to several nodes, as typed methods spell them. */
-const SPREAD = new Set<Word>([...SPLIT, ...EVERYWHERE.keys(), "scan"].map(upperText));
-
-/** A message waits this long for its scope to get an owner. Then it goes as a plain command. */
-const OWNER_WAIT_MS = 1000;
-
-const OWNER_SETTINGS = ["CONFIG", "GET", "shard-owners*"];
-
-export async function readTraits({ peers, directory }: Router): Promise<Traits> {
-  const [table, config] = await peers.send(directory.informant, [["COMMAND"], OWNER_SETTINGS]);
-  const settings = fieldsOf(config)["shard-owners"] === "no" ? {} : fieldsOf(config);
-  return {
-    // Only a cluster needs the places of keys, and some services deny COMMAND.
-    commands: new CommandInfo(directory.isCluster ? checked(table!) : table!),
-    hasOwners: directory.isCluster && "shard-owners" in settings,
-    takesCrossSlot: !directory.isCluster || settings["shard-owners-cross-slot"] === "yes",
-    sharesKeyspace: settings["shard-owners-keyspace"] === "all",
-  };
-}
 
 function awaitedBy(info: Info, words: Request): Errand["awaits"] {
   if (waitsForWrites(info)) return "writes";
@@ -97,49 +37,43 @@ function statefulError({ name }: Info): TypeError {
   );
 }
 
-export class Sender {
+export class Sender implements SendHost {
   readonly router: Router;
   /** Shared with the client's sessions. */
   readonly watches: Watches;
+  readonly intake: Intake;
+  readonly spreader: Spreader;
+  readonly publisher: Publisher = new Publisher(this);
   readonly #traits: Traits;
   #prefersReplica: boolean;
-  /** The user has been denied the script of `publish`. */
-  #isDeniedScript = false;
-  /** The number of messages that are under way as a script. */
-  #scripted = 0;
   /** A session's last write to each slot; null outside a session. */
   readonly #written: Map<number, Written> | null;
 
-  constructor(
+  private constructor(
     router: Router,
     traits: Traits,
     reads: "primary" | "replica" | "session",
-    watches: Watches = new Watches(router),
+    watches: Watches,
   ) {
     this.watches = watches;
     this.router = router;
     this.#traits = traits;
+    this.intake = new Intake(router, traits);
+    this.spreader = new Spreader(this, traits);
     this.#prefersReplica = reads !== "primary";
     this.#written = reads === "session" ? new Map() : null;
+  }
+
+  static of(router: Router, reads: "primary" | "replica"): Sender {
+    return new Sender(router, new Traits(), reads, new Watches(router));
   }
 
   session(): Sender {
     return new Sender(this.router, this.#traits, "session", this.watches);
   }
 
-  /** The settings of shard owners may change at any time. On a failure, the old ones stay. */
-  async #rereadTraits(): Promise<void> {
-    const { directory, peers } = this.router;
-    if (!this.#traits.hasOwners) return;
-    const [address = directory.informant] = directory.primaries().keys();
-    const reply = await peers.call(address, ...OWNER_SETTINGS).catch(() => null);
-    if (reply === null) return;
-    this.#traits.takesCrossSlot = fieldsOf(reply)["shard-owners-cross-slot"] === "yes";
-    this.#traits.sharesKeyspace = fieldsOf(reply)["shard-owners-keyspace"] === "all";
-  }
-
   /** Repeats a call that was refused only because `shard-owners-cross-slot` has changed. */
-  async #despiteChange(call: () => Promise<unknown>): Promise<unknown> {
+  async despiteChange(call: () => Promise<unknown>): Promise<unknown> {
     const { hasOwners, takesCrossSlot } = this.#traits;
     if (!hasOwners) return call();
     this.router.begun();
@@ -147,7 +81,7 @@ export class Sender {
       return await call();
     } catch (error) {
       if (!(error instanceof ReplyError && error.code === "CROSSSLOT")) throw error;
-      await this.#rereadTraits();
+      await this.#traits.reread(this.router);
       if (this.#traits.takesCrossSlot === takesCrossSlot) throw error;
       return await call();
     } finally {
@@ -155,169 +89,10 @@ export class Sender {
     }
   }
 
-  /** Sends a typed method's command wherever it must go. */
-  spread(call: PreparedCall): Promise<unknown> {
-    const { words } = call;
-    return SPREAD.has(words[0]!) ? this.#spread(call) : this.send([words], call.read);
-  }
-
-  #spread(call: PreparedCall): Promise<unknown> {
-    const { words } = call;
-    const { name } = this.#traits.commands.of(words);
-    if (!SPLIT.has(name)) return this.#gather(call, () => this.#askAll(words, name));
-    const byWriter = SPLIT_BY_WRITER.has(name) && this.router.directory.scopes.length > 0;
-    const slot = this.#slotOf(words[1] ?? "");
-    const isWhole = (): boolean =>
-      !byWriter &&
-      (this.#traits.takesCrossSlot || words.every((key, i) => i < 2 || slotOf(key) === slot));
-    if (
-      words.length <= 2 ||
-      (isWhole() && !(this.#traits.hasOwners && this.#traits.takesCrossSlot))
-    )
-      return this.send([words], call.read, WHOLE);
-    const reading = call.asBuffers ? AS_BUFFERS : AS_TEXT;
-    const send = (): Promise<unknown> =>
-      isWhole() ? this.send([words], reading) : this.#split(words, name, byWriter, reading);
-    return this.#gather(call, () => this.#despiteChange(send));
-  }
-
-  /** Decodes a reply that is put together from several. */
-  #gather(call: PreparedCall, send: () => Promise<unknown>): Promise<unknown> {
-    return this.router.admit(send).then(call.decode);
-  }
-
-  async #askAll(words: Request, name: string): Promise<unknown> {
-    if (name === "scan") return this.#scan(words);
-    const replies = await this.#sendToEach(words, () => this.#keyHolders());
-    return EVERYWHERE.get(name)!([...replies.values()]);
-  }
-
-  /** Sends any command to every primary, and returns their replies by address. */
-  async sendToAll(words: Request): Promise<Map<string, unknown>> {
-    const { directory, peers } = this.router;
-    // If two shards have become one, a command for both would run twice.
-    if (directory.isCluster) await directory.confirm(peers);
-    return this.#sendToEach(words, () => [...directory.primaries()], directory.isCluster);
-  }
-
-  /**
-   * Sends to the known primaries at once, which keeps the order of calls. Primaries that the
-   * directory learns of meanwhile get the command afterwards.
-   */
-  async #sendToEach(
-    words: Request,
-    holders: () => Holders,
-    isConfirmed = false,
-  ): Promise<Map<string, unknown>> {
-    const { directory, peers } = this.router;
-    const replies = new Map<string, unknown>();
-    const sendTo = async ([address, slot]: Holders[number]): Promise<[string, unknown]> => {
-      if (replies.has(address)) return [address, replies.get(address)];
-      let actual = address;
-      const reply = await this.send([words], AS_BUFFERS, {
-        slot,
-        answeredBy: (by) => (actual = by),
-      });
-      replies.set(actual, reply);
-      return [actual, reply];
-    };
-    if (!isConfirmed) {
-      const known = directory.primaries().size > 0 ? holders() : [];
-      await Promise.all([...known.map(sendTo), directory.confirm(peers), this.#rereadTraits()]);
-    }
-    return new Map(await Promise.all(holders().map(sendTo)));
-  }
-
-  #keyHolders(): Holders {
-    const all = [...this.router.directory.primaries()];
-    if (all.length === 0) throw new ReplyError("CLUSTERDOWN Hash slot not served");
-    return this.#traits.sharesKeyspace ? all.slice(0, 1) : all;
-  }
-
-  async #split(
-    [command, ...keys]: Request,
-    name: string,
-    byWriter: boolean,
-    reading: Reading,
-  ): Promise<unknown> {
-    const groups = new Map<string | number, number[]>();
-    keys.forEach((key, i) => {
-      const slot = this.#traits.takesCrossSlot ? "" : slotOf(key);
-      const group = byWriter ? `${slot} ${this.router.directory.writerOf(key)}` : slot;
-      if (groups.get(group)?.push(i) === undefined) groups.set(group, [i]);
-    });
-    const places = [...groups.values()];
-    const values = await Promise.all(
-      places.map((group) => this.send([[command!, ...group.map((i) => keys[i]!)]], reading)),
-    );
-    if (name !== "mget") return total(values);
-    const found = values.flat();
-    const ordered = new Array<unknown>(keys.length);
-    places.flat().forEach((place, i) => (ordered[place] = found[i]));
-    return ordered;
-  }
-
-  /** The cursor is `slot/cursor/address`. A shard whose primary has changed starts over. */
-  async #scan([command, given, ...options]: Request): Promise<unknown> {
-    const { directory, peers } = this.router;
-    if (String(given) === "0" && directory.isCluster)
-      await Promise.all([directory.confirm(peers), this.#rereadTraits()]);
-    const [from, cursor, ...place] = String(given).split("/");
-    const scanned = place.join("/");
-    const [here, following] = this.#keyHolders().filter(
-      ([address, slot]) => slot >= Number(from) || address === scanned,
-    );
-    if (here === undefined) return [Buffer.from("0"), []];
-    const [address, slot] = here;
-    const [page] = await Promise.all([
-      this.send([[command!, address === scanned ? cursor! : 0, ...options]], AS_BUFFERS, { slot }),
-      String(given) === "0" && !directory.isCluster && directory.confirm(peers),
-    ]);
-    const [next, keys] = page as Buffer[];
-    const isSameNode = directory.shards[slot]?.primary === address;
-    const isOver = isSameNode && String(next) === "0";
-    return [Buffer.from(isOver ? String(following?.[1] ?? 0) : `${slot}/${next}/${address}`), keys];
-  }
-
   /** Takes the words of an EVAL. */
-  runScript(words: Request): Promise<unknown> {
+  runScript(words: Request, oversight?: Oversight): Promise<unknown> {
     const hash = this.router.scripts.hashOf(words[1] as string);
-    return this.send([words], AS_TEXT, { hash });
-  }
-
-  /**
-   * Sends PUBLISH or SPUBLISH to the node that serves `key`. A member that has lost the key's scope
-   * would take the message, though no other member may hear it. It redirects a script instead.
-   */
-  async publish(words: Request, key: Word, how: Sending = {}): Promise<number> {
-    // After a denial, a plain message must not overtake those that have yet to be denied.
-    const mayScript = !this.#isDeniedScript || this.#scripted > 0;
-    if (mayScript && this.router.directory.scopeOf(key) !== undefined) {
-      let receivers: number | null;
-      this.#scripted++;
-      try {
-        receivers = await this.#publishByScript(words, key);
-      } finally {
-        this.#scripted--;
-      }
-      if (receivers !== null) return receivers;
-    }
-    return (await this.send([words], AS_TEXT, how)) as number;
-  }
-
-  /** Null if the script has not run. */
-  async #publishByScript([command, ...args]: Request, key: Word): Promise<number | null> {
-    const source = `return redis.call('${command}', ARGV[1], ARGV[2])`;
-    const how = { hash: this.router.scripts.hashOf(source), retryMs: OWNER_WAIT_MS };
-    try {
-      return (await this.send([["EVAL", source, 1, key, ...args]], AS_TEXT, how)) as number;
-    } catch (error) {
-      if (error instanceof ConnectionError && error.code === "UNREACHABLE") return null;
-      if (!(error instanceof ReplyError)) throw error;
-      // NOSCRIPT answers the EVALSHA that follows a denied EVAL.
-      if (error.code === "NOPERM" || error.code === "NOSCRIPT") this.#isDeniedScript = true;
-      return null;
-    }
+    return this.send([words], AS_TEXT, { hash, oversight });
   }
 
   /** Without a cluster, all slots lead to the same node. */
@@ -342,7 +117,7 @@ export class Sender {
     const all = this.#written;
     if (all === null || errand.key === undefined) return errand;
     // Where one stream carries all slots, the last token covers them all.
-    const slot = this.#traits.takesCrossSlot ? 0 : slotOf(errand.key);
+    const slot = this.#traits.hasOwners ? 0 : this.#slotOf(errand.key);
     if (!errand.isRead) all.set(slot, { token: null });
     return { ...errand, written: all.get(slot) };
   }
@@ -355,10 +130,10 @@ export class Sender {
       throw new ReplyError("CROSSSCOPE The keys of a watch must be in one scope");
   }
 
-  async watch(keys: readonly Word[]): Promise<OpenWatch> {
+  async watch(keys: readonly Word[], oversight?: Oversight): Promise<OpenWatch> {
     this.#refuseCrossSlot(keys);
     this.#refuseCrossWriter(keys);
-    return this.watches.begin(keys, keys.map(slotOf));
+    return this.watches.begin(keys, keys.map(slotOf), oversight);
   }
 
   /**
@@ -366,7 +141,10 @@ export class Sender {
    * if they cannot go to one.
    */
   send(commands: readonly Request[], reading: Reading, how: Sending = PLAINLY): Promise<unknown> {
-    const keys = how.key === undefined ? [] : [how.key];
+    // One server serves any keys together, so the first stands for all.
+    const needsAll = this.router.directory.isCluster || this.#prefersReplica || !!how.watch;
+    const keys = !needsAll ? null : how.key === undefined ? [] : [how.key];
+    let { key } = how;
     let first: Info | undefined;
     let isRead = true;
     let mayWrite = false;
@@ -374,7 +152,11 @@ export class Sender {
     for (let i = 0; i < commands.length; i++) {
       const info = this.#traits.commands.of(commands[i]!);
       if (info.isStateful) throw statefulError(info);
-      if (info.name !== "migrate") keysOf(info, commands[i]!, keys);
+      if (info.name !== "migrate")
+        key =
+          keys === null
+            ? (key ?? firstKeyOf(info, commands[i]!))
+            : keysOf(info, commands[i]!, keys)[0];
       if (info.name === "script|flush") this.router.scripts.clear();
       first ??= info;
       isRead &&= info.isRead;
@@ -383,30 +165,30 @@ export class Sender {
         mayWriteKeys ||= info.marks.has("write") || info.marks.has("@scripting");
     }
     // No token covers a write without keys, such as FLUSHALL.
-    if (mayWriteKeys && keys.length === 0) this.#prefersReplica = false;
-    const slot = keys.length === 0 ? null : this.#slotOf(keys[0]!);
+    if (mayWriteKeys && key === undefined) this.#prefersReplica = false;
+    const slot = key === undefined ? null : this.#slotOf(key);
     const awaits = how.isAtomic ? undefined : awaitedBy(first!, commands[0]!);
     const errand: Errand = {
       requests: how.isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands,
       slot: how.slot ?? slot,
-      key: keys[0],
+      key,
       isRead,
       mayWrite,
+      isScript: !how.isAtomic && first!.isScript,
       awaits,
       timeout: awaits === "data" ? timeoutIn(first!, commands[0]!) : null,
       hash: how.hash,
       retryMs: how.retryMs,
-      signal: how.signal,
+      oversight: how.oversight,
       answeredBy: how.answeredBy,
       prefersReplica:
         this.#prefersReplica &&
         isRead &&
-        keys.length > 0 &&
+        key !== undefined &&
         !first!.name.endsWith("scan") &&
-        !this.watches.covers(keys.map(slotOf)),
+        !this.watches.covers(keys!.map(slotOf)),
     };
-    const isChecked = how.isWhole === true || keys.length < 2;
-    if (isChecked && how.watch === undefined)
+    if (keys === null || (how.watch === undefined && (how.isWhole === true || keys.length < 2)))
       return this.router.run(this.#tracked(errand), reading);
     return this.#checkAndRun(errand, reading, keys, how.watch);
   }
@@ -429,6 +211,6 @@ export class Sender {
     };
     const slot = this.#slotOf(keys[0]!);
     const mayChange = this.#traits.hasOwners && keys.some((key) => slotOf(key) !== slot);
-    return mayChange ? this.#despiteChange(run) : run();
+    return mayChange ? this.despiteChange(run) : run();
   }
 }

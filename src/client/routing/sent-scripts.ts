@@ -3,21 +3,29 @@
  * NOSCRIPT would put later calls before it. A new connection may lead to a server that lacks them.
  */
 import { sha1Hex } from "../../env/sha1.ts";
+import { lowerWord } from "../command-info.ts";
 import type { Connection } from "../connection.ts";
 import type { Request } from "../peers.ts";
 
-const DENIES_EVAL = /^NOPERM .*'eval'/;
+const DENIES_EVAL = /^NOPERM .* has no permissions to run the 'eval' command/;
+const LACKS_SCRIPT = /^NOSCRIPT No matching script\.(?: Please use EVAL\.)?$/;
 /** A server keeps the last 500 scripts of EVAL. */
 const SCRIPTS_MAX = 400;
 
 function byHash(words: Request, hash: string): Request {
-  return words.toSpliced(0, 2, "EVALSHA", hash);
+  const short = words.slice();
+  short[0] = "EVALSHA";
+  short[1] = hash;
+  return short;
 }
 
 /** The other way to send an EVAL that has failed with this error, or null if there is none. */
 export function otherForm(words: Request, hash: string, error: string): Request | null {
-  if (error.startsWith("NOSCRIPT ")) return words;
-  return DENIES_EVAL.test(error) ? byHash(words, hash) : null;
+  const isMissing = LACKS_SCRIPT.test(error);
+  if (!isMissing && !DENIES_EVAL.test(error)) return null;
+  // No command gives a script these errors, but a script may return them as its own.
+  if (words.some((word) => lowerWord(word).includes(error.toLowerCase()))) return null;
+  return isMissing ? words : byHash(words, hash);
 }
 
 export class SentScripts {
@@ -26,18 +34,19 @@ export class SentScripts {
 
   hashOf(source: string): string {
     const known = this.#hashOfSource;
-    if (!known.has(source)) {
-      if (known.size === SCRIPTS_MAX) known.clear();
-      known.set(source, sha1Hex(Buffer.from(source)));
-    }
-    return known.get(source)!;
+    const hash = known.get(source);
+    if (hash !== undefined) return hash;
+    if (known.size === SCRIPTS_MAX) known.clear();
+    return known.set(source, sha1Hex(Buffer.from(source))).get(source)!;
   }
 
   /** Turns the EVAL among `requests` into EVALSHA, unless it is the connection's first. */
   shorten(connection: Connection, hash: string, requests: readonly Request[]): readonly Request[] {
     const hashes = this.#hashes.get(connection) ?? new Set();
     if (hashes.has(hash))
-      return requests.map((words) => (words[0] === "EVAL" ? byHash(words, hash) : words));
+      return requests.length === 1
+        ? [byHash(requests[0]!, hash)]
+        : requests.map((words) => (words[0] === "EVAL" ? byHash(words, hash) : words));
     if (hashes.size === SCRIPTS_MAX) hashes.clear();
     this.#hashes.set(connection, hashes.add(hash));
     return requests;
@@ -45,8 +54,11 @@ export class SentScripts {
 
   /** A server that has redirected or deferred a script has not loaded it. */
   refused(connection: Connection, hash: string, error: string): void {
-    if (!DENIES_EVAL.test(error) && !/^NOSCRIPT | script: /.test(error))
-      this.#hashes.get(connection)?.delete(hash);
+    if (!DENIES_EVAL.test(error) && !/ script: /.test(error)) this.forget(connection, hash);
+  }
+
+  forget(connection: Connection, hash: string): void {
+    this.#hashes.get(connection)?.delete(hash);
   }
 
   clear(): void {

@@ -1,10 +1,13 @@
-/** Keeps channels subscribed on whichever nodes serve them. */
+/** Keeps channels subscribed on whichever nodes serve them. Their names are binary strings. */
+import { AS_TEXT } from "../../api/reply-decoder.ts";
+import { fromBinary, latin1Bytes } from "../../base/bytes.ts";
 import { repeat, unixMs } from "../../env/client-time.ts";
 import { ConnectionError } from "../client-errors.ts";
 import { BackOff } from "./back-off.ts";
-import type { Gap, Listener, Subscriber } from "./client-types.ts";
+import type { BufferListener, Gap, Subscriber } from "./client-types.ts";
 import { slotOf } from "./directory.ts";
 import { EventSources } from "./event-sources.ts";
+import type { Oversight } from "./oversight.ts";
 import type { PushLine, Tenant, Verb } from "./push-lines.ts";
 import type { Router } from "./router.ts";
 
@@ -30,7 +33,7 @@ export class Subscription implements Subscriber {
   /** Empty unless the kind is "keyspace". */
   #sources = new EventSources();
 
-  constructor(router: Router, kind: Kind, channels: readonly string[], listener: Listener) {
+  constructor(router: Router, kind: Kind, channels: readonly string[], listener: BufferListener) {
     this.#router = router;
     this.#kind = kind;
     this.#channels = channels;
@@ -48,13 +51,32 @@ export class Subscription implements Subscriber {
   }
 
   /** Resolves when the servers have confirmed every channel. */
-  async start(): Promise<this> {
+  async start(oversight: Oversight | undefined): Promise<this> {
+    const router = this.#router;
     const isPassing = (error: Error): boolean =>
       error instanceof ConnectionError || /^(MOVED|CLUSTERDOWN|LOADING) /.test(error.message);
-    await this.#settle(new BackOff(this.#router.timeoutMs), isPassing).catch((error) => {
+    const backOff = new BackOff(router.timeoutMs);
+    const abort = (): boolean => {
+      this.close();
+      return false;
+    };
+    oversight?.add({ abort });
+    try {
+      // It must not hear the messages that earlier calls have yet to publish.
+      if (!router.backlog.isEmpty) {
+        const turn = {
+          requests: [[this.#verb]],
+          slot: null,
+          isRead: true,
+          awaits: "turn" as const,
+        };
+        await router.run({ ...turn, oversight }, AS_TEXT);
+      }
+      await this.#settle(backOff, isPassing);
+    } catch (error) {
       this.close();
       throw error;
-    });
+    }
     return this;
   }
 
@@ -83,7 +105,8 @@ export class Subscription implements Subscriber {
     if (this.#phase === "closed") return;
     this.#phase = "idle";
     const toMs = (this.#checkedMs = unixMs());
-    for (const [channel, fromMs] of this.#broken) {
+    for (const [name, fromMs] of this.#broken) {
+      const channel = fromBinary(name);
       for (const listener of this.#gapListeners) tell(() => listener({ channel, fromMs, toMs }));
     }
     this.#broken.clear();
@@ -100,11 +123,14 @@ export class Subscription implements Subscriber {
   #homesOf(channel: string): string[] {
     const { directory, pushLines } = this.#router;
     if (this.#kind === "keyspace") return this.#sources.addresses;
-    // A subscription stays where it is until its node ends it.
-    for (const [{ address }, channels] of this.#lines) if (channels.has(channel)) return [address];
+    // A subscription stays where it is until its node ends it, or the client leaves the node.
+    for (const [{ address }, channels] of this.#lines)
+      if (channels.has(channel) && !directory.hasAbandoned(address)) return [address];
     if (this.#kind === "ssubscribe" || !directory.isCluster || directory.scopes.length > 0)
-      return [directory.shards[slotOf(channel)]?.primary ?? directory.informant];
-    const sound = pushLines.addresses().find((address) => !directory.suspects.has(address));
+      return [directory.shards[slotOf(latin1Bytes(channel))]?.primary ?? directory.informant];
+    const sound = pushLines
+      .addresses()
+      .find((address) => !directory.suspects.has(address) && !directory.hasAbandoned(address));
     return [sound ?? directory.informant];
   }
 

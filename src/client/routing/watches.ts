@@ -9,6 +9,7 @@ import { closedError, ReplyError } from "../client-errors.ts";
 import type { Connection, Word } from "../connection.ts";
 import { BackOff } from "./back-off.ts";
 import { Call, type Errand, type Target } from "./call.ts";
+import type { Oversight } from "./oversight.ts";
 import type { Router } from "./router.ts";
 
 /** Refusals at most this far apart count against one time limit. */
@@ -19,8 +20,8 @@ type Pinned = { readonly connection: Connection; readonly target: Target };
 
 /** Borrows a connection for each attempt, and resolves with the one on which it succeeds. */
 class PinningCall extends Call {
-  protected override attempt(): void {
-    this.router.peers.borrowInTurn(this.target.address).then(
+  protected override sendApart(): void {
+    this.router.peers.borrow(this.target.address).then(
       (connection) => this.use(connection),
       (error: Error) => this.failed(error),
     );
@@ -32,25 +33,39 @@ class PinningCall extends Call {
   }
 
   protected override succeed(): void {
+    if (this.isOver) this.connection!.dismiss();
     super.succeed({ connection: this.connection, target: this.target });
   }
 }
 
 /** Makes one attempt. It resolves with a refusal after which another call would try again. */
 class PinnedCall extends Call {
+  readonly #isAbandoned: () => boolean;
+
   constructor(router: Router, errand: Errand, reading: Reading, { connection, target }: Pinned) {
-    super(router, errand, reading, target);
+    super(router, { ...errand, awaits: "turn" }, reading, target);
     this.connection = connection;
+    this.#isAbandoned = () => router.directory.hasAbandoned(target.address);
   }
 
-  protected override attempt(): void {
-    this.use(this.connection!);
+  /** It waits where the other calls of its keys do, but keeps its target. */
+  override aim(): string {
+    return this.router.primaryFor(this.errand, false).address;
+  }
+
+  protected override sendApart(): void {
+    const connection = this.connection!;
+    if (this.#isAbandoned()) connection.dismiss();
+    if (this.router.peers.isClosed) this.refuse(closedError());
+    else if (connection.isOpen) this.use(connection);
+    else this.succeed(null);
   }
 
   override failed(error: Error): void {
     const { errand, router, target } = this;
     const mayRetry =
-      router.redirect(errand, error, target) !== null || router.mayRetry(errand, error, target);
+      router.redirect(errand, error, target) !== null ||
+      router.mayRetry(errand.isRead, error, target);
     if (mayRetry && error instanceof ReplyError) this.succeed(error);
     else this.refuse(error);
   }
@@ -79,12 +94,29 @@ export class Watches {
     return false;
   }
 
-  async begin(keys: readonly Word[], slots: readonly number[]): Promise<OpenWatch> {
-    const errand = { requests: [["WATCH", ...keys]], slot: slots[0]!, key: keys[0], isRead: true };
+  async begin(
+    keys: readonly Word[],
+    slots: readonly number[],
+    oversight: Oversight | undefined,
+  ): Promise<OpenWatch> {
+    const errand: Errand = {
+      requests: [["WATCH", ...keys]],
+      slot: slots[0]!,
+      key: keys[0],
+      isRead: true,
+      awaits: "turn",
+      oversight,
+    };
     const router = this.#router;
-    const call = new PinningCall(router, errand, AS_TEXT, router.choose(errand, true));
+    const call = new PinningCall(router, errand, AS_TEXT, router.primaryFor(errand, false));
     const watch = { keys, slots, pinned: (await call.start()) as Pinned };
     this.#open.add(watch);
+    const abort = (): boolean => {
+      this.end(watch);
+      return false;
+    };
+    if (oversight?.signal?.aborted) abort();
+    else oversight?.add({ abort });
     return watch;
   }
 
@@ -93,13 +125,11 @@ export class Watches {
     if (!this.#open.delete(watch))
       throw new ReplyError("ERR This watch has ended: call watch() again");
     const { peers } = this.#router;
-    const { connection, target } = watch.pinned;
-    await peers.answered(target.address);
-    if (peers.isClosed) throw closedError();
-    if (!connection.isOpen) return null;
+    const { connection } = watch.pinned;
     const call = new PinnedCall(this.#router, errand, reading, watch.pinned);
     const reply = await call.start().catch((error: unknown) => {
-      connection.close();
+      if (errand.oversight?.signal?.aborted) connection.dismiss();
+      else connection.close();
       throw error;
     });
     const slot = watch.slots[0]!;

@@ -288,7 +288,7 @@ export class WriteWaits {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** The last word is the timeout, and those before it are the wanted counts. */
+  /** Earlier calls have been answered. The words end in the wanted counts and the timeout. */
   async send(address: string, words: Request): Promise<Answer> {
     const peers = this.#peers;
     const [name = "", ...texts] = words.map(lowerWord);
@@ -300,8 +300,6 @@ export class WriteWaits {
     const wanted = texts.map(Number);
     const startMs = nowMs();
     const endMs = startMs + (wanted.pop() || Infinity);
-    peers.sparesWitnesses = true;
-    await peers.answered(address);
     if (this.#mayLackLastWrite(address)) return this.#unconfirmed(address, wanted, endMs);
     const witnesses = peers.witnessesAt(address);
     const all = witnesses.all();

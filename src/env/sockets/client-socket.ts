@@ -5,10 +5,17 @@ import { isNode } from "../runtime.ts";
 
 export type TlsOptions = ConnectionOptions;
 /** A host that contains "/" is the path of a unix socket. */
-export type Endpoint = { readonly host: string; readonly port: number };
+export type Endpoint = {
+  readonly host: string;
+  readonly port: number;
+  readonly family?: number | undefined;
+};
 
 export type ClientSocket = {
   write(data: string | Uint8Array, encoding?: "latin1"): void;
+  /** Holds writes back until `uncork`, which sends them with one system call. */
+  cork(): void;
+  uncork(): void;
   /** Resolves when there is room for more writes, or the connection has ended. */
   drained(): Promise<void>;
   /** The next read overwrites `chunk`. */
@@ -26,7 +33,7 @@ const INPUT_BYTES: number = 1 << 20;
 /** All sockets of a thread read into this, so that a read allocates no buffer. */
 let input: Buffer | undefined;
 
-function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
+function dial({ family, host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
   const { connect, isIP } = process.getBuiltinModule("node:net");
   const buffer = (input ??= Buffer.allocUnsafeSlow(INPUT_BYTES));
   const callback = (length: number): boolean => {
@@ -36,7 +43,8 @@ function dial({ host, port }: Endpoint, tls: TlsOptions | undefined): Socket {
     return true;
   };
   const isLocal = host.includes("/");
-  const options = { ...(isLocal ? { path: host } : { host, port }), onread: { buffer, callback } };
+  const place = isLocal ? { path: host } : { host, port, ...(family ? { family } : {}) };
+  const options = { ...place, onread: { buffer, callback } };
   const name = isIP(host) === 0 ? { servername: host } : {};
   const socket: Socket =
     tls === undefined || isLocal
@@ -53,6 +61,8 @@ function wrap(socket: Socket): ClientSocket {
       if (needsBytes && typeof data === "string") socket.write(Buffer.from(data, encoding));
       else socket.write(data, encoding);
     },
+    cork: () => socket.cork(),
+    uncork: () => socket.uncork(),
     drained: () =>
       new Promise((resolve) => {
         const done = (): void => {

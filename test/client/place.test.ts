@@ -1,0 +1,87 @@
+/** When the client leaves a primary outside a cluster, and when it returns. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { Redis } from "ioredis";
+import { ClusterClient } from "../../src/entries/client.ts";
+import { startServer, type TestServer } from "../../src/entries/testing.ts";
+import { startZeroHop } from "../support/servers.ts";
+import { eventually, follow } from "./load.ts";
+
+async function startPair(t: TestContext, timeoutMs: number) {
+  const [primary, replica] = [await startServer({ replDisklessSyncDelay: 0 }), await startServer()];
+  await follow(replica, primary);
+  const client = await ClusterClient.connect(primary.url, { timeoutMs });
+  t.after(() => {
+    client.close();
+    return Promise.all([primary.kill(), replica.kill()]);
+  });
+  return { primary, replica, client };
+}
+
+function untilTopology(client: ClusterClient, primary: TestServer, replicas = 0): Promise<void> {
+  return new Promise((resolve) =>
+    client.on("topology", (now) => {
+      if (now.primaries[0]!.endsWith(`:${primary.port}`) && now.replicas.length === replicas)
+        resolve();
+    }),
+  );
+}
+
+test("it follows a promoted replica, and returns with its subscriptions", async (t) => {
+  const { client, primary, replica } = await startPair(t, 4000);
+  const heard: string[] = [];
+  await client.subscribe("c", (message) => heard.push(message));
+  await primary.kill();
+  await replica.store.callAsync("REPLICAOF", "NO", "ONE");
+  await eventually(() => !client.isReady);
+  await client.set("k", "away");
+  await eventually(() => replica.store.call("PUBLISH", "c", "away") === 1);
+  const watch = await client.watch("w");
+  await Promise.all([untilTopology(client, primary), primary.restart()]);
+  await client.set("k", "home");
+  assert.deepEqual([primary.store.get("k"), replica.store.get("k")], ["home", "away"]);
+  assert.equal(await watch.multi().set("w", 1).exec(), null);
+  await eventually(() => primary.store.call("PUBLISH", "c", "home") === 1);
+  await eventually(() => heard.includes("home"));
+});
+
+test("a replica that was detached while the primary ran never takes its place", async (t) => {
+  const { client, primary, replica } = await startPair(t, 1000);
+  const noticed = untilTopology(client, primary);
+  await replica.store.callAsync("REPLICAOF", "NO", "ONE");
+  await noticed;
+  await primary.kill();
+  await eventually(() => !client.isReady);
+  await assert.rejects(client.set("k", "v"), { code: "UNREACHABLE" });
+  assert.equal(replica.store.dbsize(), 0);
+});
+
+test("shard owners stay with their primary too, and follow its failover", async (t) => {
+  const config = { "shard-owners": 2, threads: 1, "repl-diskless-sync-delay": 0 };
+  const [primary, replica] = [await startZeroHop(config), await startZeroHop(config)];
+  const [home, copy] = [new Redis(primary.port), new Redis(replica.port)];
+  t.after(() => {
+    for (const each of [home, copy]) each.disconnect();
+    return Promise.all([primary.stop(), replica.stop()]);
+  });
+  const attach = async (): Promise<void> => {
+    await copy.replicaof("127.0.0.1", primary.port);
+    await eventually(async () => /link_status:up/.test(await copy.info("replication")));
+  };
+  await attach();
+  const client = await ClusterClient.connect("127.0.0.1", primary.port);
+  t.after(() => client.close());
+  await copy.replicaof("NO", "ONE");
+  const set = (key: string) => eventually(() => client.set(key, 1).then(Boolean, () => false));
+  for (const key of ["a", "b", "c", "d"]) {
+    await client.get(key);
+    await home.call("CLIENT", "KILL", "TYPE", "normal");
+    await set(key);
+  }
+  assert.deepEqual([await home.dbsize(), await copy.dbsize()], [4, 0]);
+  await attach();
+  await home.call("FAILOVER");
+  await eventually(async () => /role:master/.test(await copy.info("replication")));
+  await set("e");
+  assert.equal(await copy.get("e"), "1");
+});
