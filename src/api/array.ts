@@ -50,7 +50,7 @@ export interface ArrayMethods {
 }
 
 export const ARRAY_CODECS: Codecs<ArrayMethods> = {
-  arset: asText("ARSET", (key, n, ...values) => [key, n, ...listOf(values)]),
+  arset: asText("ARSET", (key, n, ...values) => ([key, n] as Value[]).concat(listOf(values))),
   arget: asText("ARGET", (key, index) => [key, index]),
   argetBuffer: asBytes("ARGET", (key, index) => [key, index]),
   armget: asText("ARMGET", keyAndList),

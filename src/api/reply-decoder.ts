@@ -74,6 +74,10 @@ export class ReplyDecoder extends ElementReader {
   value(asBuffers: boolean): unknown {
     const mark = this.bytes[this.at];
     if (mark === INTEGER || mark === DOUBLE) return this.number();
+    if (mark === BOOLEAN && this.bytes[this.at + 2] === CR) {
+      this.at += 4;
+      return this.bytes[this.at - 3] === LOWER_T;
+    }
     this.readLine();
     return this.mark === BULK ? this.bulk(0, asBuffers) : this.other(asBuffers);
   }
@@ -106,11 +110,11 @@ export class ReplyDecoder extends ElementReader {
     return isNegative ? -value : value;
   }
 
-  /** The next value, which is a map of strings, as an object without a prototype. */
+  /** The next map, or list of names and values in turn, as an object without a prototype. */
   record(): Record<string, string> {
     this.readValue();
     const record: Record<string, string> = Object.create(null);
-    for (let left = this.count; left > 0; left--) {
+    for (let left = this.children; left > 0; left -= 2) {
       const name = this.name();
       record[name] = this.value(false) as string;
     }

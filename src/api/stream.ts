@@ -4,6 +4,7 @@
  */
 import { asBytes, asText, type Codecs } from "./codec.ts";
 import { checkOptions, optionKinds } from "./options.ts";
+import type { ReplyDecoder } from "./reply-decoder.ts";
 import { type Pairs, pairWords, type ValuePairs } from "./string.ts";
 import { countedList, keyAndList, listOf, type Many, type Text, type Word } from "./words.ts";
 
@@ -107,6 +108,17 @@ function fieldsOf(texts: readonly (string | Buffer)[], asBuffers: boolean): unkn
     else object[texts[i] as string] = texts[i + 1];
   }
   return asBuffers ? map : object;
+}
+
+/** Like `textEntries`, without a list for each entry. */
+function readEntries(reply: ReplyDecoder): StreamEntry<TextFields>[] {
+  reply.readValue();
+  const entries: StreamEntry<TextFields>[] = [];
+  for (let left = reply.count; left > 0; left--) {
+    reply.readValue();
+    entries.push({ id: reply.value(false) as string, fields: reply.record() });
+  }
+  return entries;
 }
 
 /** @internal Entries by the name of their stream. */
@@ -222,9 +234,9 @@ export const STREAM_CODECS: Codecs<StreamMethods> = {
     return pairWords(fields, words);
   }),
   xlen: asText("XLEN", (key) => [key]),
-  xrange: asText("XRANGE", rangeWords("-", "+"), textEntries),
+  xrange: { ...asText("XRANGE", rangeWords("-", "+"), textEntries), read: readEntries },
   xrangeBuffer: asBytes("XRANGE", rangeWords("-", "+"), bufferEntries),
-  xrevrange: asText("XREVRANGE", rangeWords("+", "-"), textEntries),
+  xrevrange: { ...asText("XREVRANGE", rangeWords("+", "-"), textEntries), read: readEntries },
   xrevrangeBuffer: asBytes("XREVRANGE", rangeWords("+", "-"), bufferEntries),
   xread: asText("XREAD", readWords, (reply: RawStreams) => streamsOf<TextFields>(reply, false)),
   xreadBuffer: asBytes("XREAD", readWords, (reply: RawStreams) =>

@@ -172,13 +172,13 @@ export class ElementReader {
       const { at } = this;
       const mark = at + 4 <= bytes.length ? bytes[at]! : 0;
       const digit = mark === ARRAY ? bytes[at + 1]! - ZERO : -1;
-      // Rows of numbers are the other common elements.
+      // Short rows and single lines are the other common elements.
       if (digit >= 0 && digit <= 9 && bytes[at + 2] === CR) {
         this.at = at + 4;
         left += digit - 1;
         continue;
       }
-      if (mark === INTEGER || mark === DOUBLE) {
+      if (SHAPES[mark] === LINE) {
         let cr = at + 1;
         while (cr + 1 < bytes.length && bytes[cr] !== CR) cr++;
         if (cr + 1 < bytes.length && bytes[cr + 1] === LF) {
