@@ -135,6 +135,26 @@ test("a silent node is left as soon as another has its slots", async (t) => {
   assert.deepEqual(heard, ["a GET k", "b GET k"]);
 });
 
+test("a write waits at a node that has left the map, for as long as that node answers", async (t) => {
+  const { a, b, at, world, connect } = await stage(t);
+  world.slots = at(a, b);
+  const client = await connect({ timeoutMs: 3_600_000 });
+  await client.get("k");
+  const { script } = a;
+  let pings = 0;
+  a.script = (line) => {
+    if (line === "PING") pings++;
+    return line.startsWith("INCR") || pings > 2
+      ? SILENCE
+      : line === "PING"
+        ? "+PONG"
+        : script(line);
+  };
+  world.slots = at(b);
+  await assert.rejects(client.incr("k"), { code: "LOST" });
+  assert.ok(pings > 2, `it gave up after ${pings} probes`);
+});
+
 test("an owner that cannot be reached: no other node is tried, and the error names the cure", async (t) => {
   const { a, b, at, world, heard, connect } = await stage(t);
   world.slots = at({ port: 1 });

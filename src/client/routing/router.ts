@@ -16,6 +16,7 @@ import type { ClientSettings } from "./client-settings.ts";
 import { ClientStatus } from "./client-status.ts";
 import { Directory, isDialable, slotOf } from "./directory.ts";
 import { LatePops } from "./late-pops.ts";
+import { Liveness } from "./liveness.ts";
 import { PushLines } from "./push-lines.ts";
 import { DEMOTED, OUTDATED, PASSING, REDIRECT } from "./retry-rules.ts";
 import { SentScripts } from "./sent-scripts.ts";
@@ -41,6 +42,9 @@ function introductionOf({ name }: ClientSettings): Request[] {
   return name === undefined ? library : [["CLIENT", "SETNAME", name], ...library];
 }
 
+/** The longest that a primary pauses writes for a planned failover. */
+const PAUSE_MS_MAX = 10_000;
+
 export class Router implements BacklogHost {
   readonly backlog: Backlog = new Backlog(this);
   readonly status: ClientStatus = new ClientStatus();
@@ -56,6 +60,7 @@ export class Router implements BacklogHost {
   readonly settings: ClientSettings;
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
+  readonly #liveness: Liveness;
   readonly #stopWatching: () => void;
   /** By slot, with one more for a cluster's calls without keys; and by a scope's prefix. */
   readonly #lanes = new Map<number | string, Lane>();
@@ -86,6 +91,7 @@ export class Router implements BacklogHost {
       options.seeds,
       Math.min(this.timeoutMs / 4, GRACE_MS_MAX),
     ));
+    this.#liveness = new Liveness(new Peers(access, STALL_MS, introduction));
     directory.onChange = () => this.status.noteTopology(directory.topology());
     this.peers.observer = this.status;
     for (const peers of [this.peers, this.#readers])
@@ -139,7 +145,9 @@ export class Router implements BacklogHost {
 
   /** A machine that lost power closes nothing. Its calls end once another node has its place. */
   async #dropReplaced(): Promise<void> {
-    for (const peers of [this.peers, this.#readers]) {
+    const all = [this.peers, this.#readers];
+    this.#liveness.watch(this.directory.isLone ? [] : all.flatMap((one) => one.stalled(STALL_MS)));
+    for (const peers of all) {
       peers.closeSurplus();
       const stalled = peers.stalled(STALL_MS);
       if (stalled.length === 0) continue;
@@ -150,8 +158,12 @@ export class Router implements BacklogHost {
       for (const address of stalled) this.directory.suspects.set(address, nowMs());
       await this.directory.refresh(true);
       const listed = this.directory.nodes();
-      for (const address of peers.stalled(STALL_MS))
-        if (!listed.includes(address)) peers.drop(address);
+      for (const address of peers.stalled(STALL_MS).filter((one) => !listed.includes(one))) {
+        // Another server may have taken the address, and would answer the probe.
+        const isOverdue = peers.stalled(PAUSE_MS_MAX).includes(address);
+        const isGone = isOverdue || (await this.#liveness.isGone(address));
+        if (isGone && peers.stalled(STALL_MS).includes(address)) peers.drop(address);
+      }
     }
   }
 
@@ -287,6 +299,7 @@ export class Router implements BacklogHost {
     this.startup.close();
     this.peers.close();
     this.#readers.close();
+    this.#liveness.close();
     this.directory.close();
     this.backlog.fail(closedError());
   }
