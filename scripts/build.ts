@@ -60,14 +60,15 @@ function replaceIfChanged(path: string, content: Uint8Array, executable: boolean
 
 /** An older Node would fail later, and less clearly. Bun and Deno only imitate a version. */
 function nodeCheck(entry: Entry): string {
-  const text = "'zerohop needs Node 26 or later; this is ' + process.version";
+  const text = "'zerohop needs Node 26.15 or later; this is ' + process.version";
   const refusal =
     entry.bin === undefined
       ? `throw new Error(${text});`
       : `console.error(${text}); process.exit(1);`;
   const browser = "throw new Error('zerohop needs Node: it cannot run in a browser');";
-  const isSupported =
-    "process.versions?.bun || process.versions?.deno || parseInt(process.versions?.node) >= 26";
+  const isRecent =
+    "String(process.versions?.node).split('.').reduce((n, part) => 1000 * n + parseInt(part), 0) >= 26015000";
+  const isSupported = `process.versions?.bun || process.versions?.deno || ${isRecent}`;
   return `if (typeof process === 'undefined') { ${browser} } if (!(${isSupported})) { ${refusal} }`;
 }
 

@@ -14,7 +14,7 @@ import { CORES, runAll } from "./tests/pool.ts";
 import { printList, printResult, printSummary } from "./tests/print.ts";
 import { type Result, runJob } from "./tests/run-job.ts";
 import { search } from "./tests/search.ts";
-import { launchOf, SETTINGS, type SettingName } from "./tests/settings.ts";
+import { environmentOf, SETTINGS, type SettingName } from "./tests/settings.ts";
 import { jobsOfShard, parseShard } from "./tests/shards.ts";
 import { ciJobs, fullJobs, neverRun, releaseJobs, searchJobs } from "./tests/tiers.ts";
 
@@ -146,7 +146,7 @@ async function runSearch(jobs: readonly Job[], minutes: number): Promise<boolean
     secondsLeft: () => (endMs - performance.now()) / 1000,
     secondsOf: (job) => durationOf(durations, job).seconds,
     leastRunsOf: ({ file, part }) => (file === WORLDS_FILE ? leastBatchesOf(part) : 0),
-    ioPathOf: ({ file, setting }) => launchOf(setting, file).env["ZEROHOP_IO"],
+    ioPathOf: ({ file, setting }) => environmentOf(setting, file)["ZEROHOP_IO"],
     found: addFindings,
     async run(job, seed) {
       const environment = { ZEROHOP_TEST_SEED: String(seed), ZEROHOP_DEFAULT_WARM_UP: "yes" };

@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-24.04, ubuntu-24.04-arm, macos-latest, windows-latest]
-        node: ["26.0", "26"]
+        node: ["26.15", "26"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:

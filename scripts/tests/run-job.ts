@@ -8,7 +8,7 @@ import { repositoryRoot } from "../../test/support/environment.ts";
 import type { Duration } from "./durations.ts";
 import type { Job } from "./jobs.ts";
 import type { Report } from "./reporter.ts";
-import { launchOf } from "./settings.ts";
+import { environmentOf } from "./settings.ts";
 
 export type Result = Report & Duration;
 
@@ -45,7 +45,7 @@ export async function runJob(
   job: Job,
   { environment, isBackground, isVerbose }: RunOptions,
 ): Promise<Result> {
-  const { env, node } = launchOf(job.setting, job.file);
+  const env = environmentOf(job.setting, job.file);
   const limitMs = isBackground || env["ZEROHOP_LONG"] === "1" ? LONG_LIMIT_MS : LIMIT_MS;
   const folder = mkdtempSync(join(tmpdir(), "zerohop-report-"));
   const reportFile = join(folder, "report.json");
@@ -66,7 +66,7 @@ export async function runJob(
     join(repositoryRoot, "build", entry.replace(/\.ts$/, ".js")),
   ];
   const beganMs = performance.now();
-  const child = spawn(node, words, {
+  const child = spawn(process.execPath, words, {
     cwd: repositoryRoot,
     env: {
       ...env,

@@ -1,32 +1,16 @@
 /** The settings in which tests run: what differs between the machines of users. */
-import { delimiter, dirname } from "node:path";
-import { expectsRing, requireTool, type Tool } from "../../test/support/environment.ts";
+import { expectsRing } from "../../test/support/environment.ts";
 import { onMachine } from "../../test/support/machine.ts";
 
-export type SettingName =
-  "default" | "oldest-node" | "libuv" | "io_uring" | "portable" | "16-processors" | "long";
+export type SettingName = "default" | "libuv" | "io_uring" | "portable" | "16-processors" | "long";
 
 export type Setting = {
   /** The tests that a tier repeats in it, by the start of their paths. */
   readonly paths?: readonly string[];
-  readonly hasQuickSet?: boolean;
-  /** Another Node than the runner's own. */
-  readonly node?: Tool;
   /** Cores that its jobs count as using, whatever they were recorded to get. */
   readonly cores?: number;
   readonly environment?: NodeJS.ProcessEnv;
 };
-
-const DEPEND_ON_NODE: readonly string[] = [
-  ...["base", "embed", "env", "lua", "memory", "protocol", "rdb"].map((layer) => `src/${layer}`),
-  ...["bullmq", "ioredis", "node-redis"].map((client) => `test/clients/${client}`),
-  ...["connections", "crash", "descriptors", "package.", "portable", "refusing-system"].map(
-    (name) => `test/process/${name}`,
-  ),
-  "test/links/contract",
-  "test/owners/routing",
-  "test/testing/register.",
-];
 
 const DEPEND_ON_SOCKETS: readonly string[] = [
   ...["test/links/slow-readers", "test/links/soak", "test/abuse/large"],
@@ -37,8 +21,7 @@ const DEPEND_ON_SOCKETS: readonly string[] = [
 
 export const SETTINGS: Readonly<Record<SettingName, Setting>> = {
   default: {},
-  "oldest-node": { paths: DEPEND_ON_NODE, hasQuickSet: true, node: "oldest-node" },
-  // Users of macOS, and those without `node:ffi`, get this path, so it runs more than io_uring does.
+  // Users of macOS get this path, so it runs more than io_uring does.
   libuv: {
     paths: [...DEPEND_ON_SOCKETS, "test/clients/", "test/http", "test/security"],
     environment: { ZEROHOP_IO: "libuv" },
@@ -79,22 +62,14 @@ function defaultPath(file: string): NodeJS.ProcessEnv {
   return expectsRing && !chooses ? { ZEROHOP_IO: "aio" } : {};
 }
 
-/** What to start a test with. Programs that the test starts by name get the same Node. */
-export function launchOf(
-  name: SettingName,
-  file: string,
-): { node: string; env: NodeJS.ProcessEnv } {
-  const setting = SETTINGS[name];
-  const node = setting.node === undefined ? process.execPath : requireTool(setting.node);
-  // The oldest Node has no `node:ffi`, and so no ring.
-  const path = setting.node === undefined ? defaultPath(file) : {};
-  const env = { ...path, ...process.env, ...setting.environment };
-  if (setting.node !== undefined) env["PATH"] = `${dirname(node)}${delimiter}${env["PATH"]}`;
+/** The environment to start a test with. */
+export function environmentOf(name: SettingName, file: string): NodeJS.ProcessEnv {
+  const env = { ...defaultPath(file), ...process.env, ...SETTINGS[name].environment };
   // With it Node reads all root certificates at every start, and the tests start thousands of
   // processes. Only long forms reach a registry, and the npm that installs an earlier release.
   if (env["ZEROHOP_LONG"] !== "1") {
     env["ZEROHOP_NPM_CA_CERTS"] ??= env["NODE_EXTRA_CA_CERTS"];
     delete env["NODE_EXTRA_CA_CERTS"];
   }
-  return { node, env };
+  return env;
 }

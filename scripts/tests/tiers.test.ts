@@ -71,7 +71,7 @@ test("a skip is accepted only if another job or step runs that test", () => {
   assert.deepEqual(judged("test/process/runtimes.test.ts"), []);
   assert.deepEqual(judged("test/process/runtimes.test.ts (long)"), [lacking]);
   assert.deepEqual(judged("test/process/crash.test.ts"), [lacking]);
-  assert.deepEqual(judged("test/process/crash.test.ts (oldest-node)"), []);
+  assert.deepEqual(judged("test/process/connections.test.ts (libuv)"), []);
 });
 
 test("shards have each job once, and about the same work", () => {

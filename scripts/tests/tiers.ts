@@ -66,13 +66,7 @@ const SELDOM_DRAWN: readonly string[] = [
 
 const LONG_IN_RELEASE: readonly string[] = [...LARGEST, ...SELDOM_DRAWN];
 
-const REPEATS_IN_FULL: readonly SettingName[] = [
-  "libuv",
-  "io_uring",
-  "portable",
-  "16-processors",
-  "oldest-node",
-];
+const REPEATS_IN_FULL: readonly SettingName[] = ["libuv", "io_uring", "portable", "16-processors"];
 /** Reads are paused in another way there, which matters under a memory cap and in faults. */
 const LIBUV_IN_RELEASE: readonly string[] = [
   ...["capped", "little-memory.", "memory.", "mutations."].map((name) => `test/abuse/${name}`),
@@ -87,9 +81,7 @@ function filesAt(paths: readonly string[]): string[] {
 }
 
 function repeatsIn(setting: SettingName): Job[] {
-  const { paths = [], hasQuickSet = false } = SETTINGS[setting];
-  const quick = hasQuickSet ? testFiles().filter(isQuick) : [];
-  return jobsOf([...new Set([...filesAt(paths), ...quick])], setting);
+  return jobsOf(filesAt(SETTINGS[setting].paths ?? []), setting);
 }
 
 /** What `.ci/run` runs after the quick set. */

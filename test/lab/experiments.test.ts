@@ -1,8 +1,8 @@
 /** The lab's command line, and its shorter experiments with small sizes. */
 import assert from "node:assert/strict";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { test } from "node:test";
-import { needs, needsLong, needsPosix, repositoryRoot } from "../support/environment.ts";
+import { needsLong, needsPosix, repositoryRoot } from "../support/environment.ts";
 import { runProgram } from "../support/servers.ts";
 import { assertRows, besideRedis, NEEDED, rowsOf, runLab } from "./lab.ts";
 
@@ -38,19 +38,15 @@ test("a wrong word is refused, with the names of the experiments", async () => {
   }
 });
 
-const ON_OLDEST = { ...needsLong(), ...needs("oldest-node"), ...needsPosix("sh") };
-
-test("npm run lab needs only the oldest Node", ON_OLDEST, async () => {
-  const PATH = [process.env["OLDEST_NODE"], process.env["PATH"]].join(delimiter);
-  const words = ["run", "prelab"];
-  const built = await runProgram("npm", words, { folder: repositoryRoot, environment: { PATH } });
+test("npm run lab needs only Node", { ...needsLong(), ...needsPosix("sh") }, async () => {
+  const built = await runProgram("npm", ["run", "prelab"], { folder: repositoryRoot });
   assert.equal(built.code, 0, built.stderr);
   const ran = await runProgram(
-    join(process.env["OLDEST_NODE"]!, "node"),
+    process.execPath,
     [join(repositoryRoot, "build/lab/main.js"), "--small"],
     { environment: { PATH: "", ZEROHOP_IO: "auto" }, limitMs: 600_000 },
   );
   assert.equal(ran.code, 0, ran.stdout + ran.stderr);
-  assert.match(ran.stdout, /^Node v26\.0.*\nThere is no redis-server on the PATH/);
+  assert.match(ran.stdout, /^Node v.*\nThere is no redis-server on the PATH/);
   assert.equal(ran.stdout.match(/^-+ {2}-/gm)?.length, 5);
 });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { KERNEL, NEWER_KERNEL, STRUCTS } from "../../src/env/linux/layouts.ts";
-import { needs, requireTool, restricted } from "../support/environment.ts";
+import { restricted } from "../support/environment.ts";
 import { textOf } from "../support/resp-parser.ts";
 import { type Launch, runZeroHop, type Server, startZeroHop } from "../support/servers.ts";
 import { needsOf } from "./pairs.ts";
@@ -57,9 +57,10 @@ for (const path of ["libuv", "portable"]) {
     assertPath({ environment: { ZEROHOP_IO: path } }, path, /ZEROHOP_IO/));
 }
 
-test("a Node without node:ffi gets libuv", needs("oldest-node"), () =>
-  assertPath({ node: requireTool("oldest-node") }, "libuv", /no node:ffi|need Node on Linux/),
-);
+test("a Node with node:ffi turned off gets libuv", () => {
+  const environment = { NODE_OPTIONS: "--no-experimental-ffi" };
+  return assertPath({ environment }, "libuv", /node:ffi is turned off|need Node on Linux/);
+});
 
 describe("where a ring can run", needsOf({ base: "io_uring" }), () => {
   test("it is chosen", () => assertPath({}, "io_uring", /self-test passed/));

@@ -9,7 +9,6 @@
  *   ZEROHOP_TEST_ORACLE   an older redis-server for interop, default the one on PATH
  *   REDIS8, VALKEY9       the folders with the programs of the references, Redis 8.8 and Valkey 9.1
  *   REDIS6_2, REDIS7_0, REDIS7_2, REDIS7_4   likewise for older versions, to compare `target` with
- *   OLDEST_NODE           the folder with the oldest Node that package.json allows
  *   ZEROHOP_TEST_THREADS  what servers get in place of any number of threads above one
  *   ZEROHOP_TEST_SLOWNESS   a factor on the time that a server may take to start, reply and stop
  *   ZEROHOP_TEST_PART     one part of a file that the runner splits, such as a page or a world
@@ -17,7 +16,6 @@
  */
 import { spawnSync } from "node:child_process";
 import { accessSync, constants, existsSync } from "node:fs";
-import { isBuiltin } from "node:module";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -33,8 +31,8 @@ export const isOnRelease: boolean = process.env["ZEROHOP_TEST_CONTROL"] !== unde
 
 export const subjectRedis: string | undefined = process.env["ZEROHOP_TEST_SUBJECT"];
 
-/** CI's machine can run a ring, so there a fallback on a Node with `node:ffi` is a failure. */
-export const expectsRing: boolean = isCi && process.platform === "linux" && isBuiltin("node:ffi");
+/** CI's machine can run a ring, so there a fallback is a failure. */
+export const expectsRing: boolean = isCi && process.platform === "linux";
 
 export type Tool =
   | "cc"
@@ -43,7 +41,6 @@ export type Tool =
   | "hadolint"
   | "ip"
   | "kubernetes-validate"
-  | "oldest-node"
   | "prometheus"
   | "systemd-analyze"
   | "prlimit"
@@ -60,7 +57,6 @@ export type Tool =
   | "chromium";
 
 const REFERENCES: { readonly [tool in Tool]?: readonly [variable: string, program: string] } = {
-  "oldest-node": ["OLDEST_NODE", "node"],
   "redis-6.2": ["REDIS6_2", "redis-server"],
   "redis-7.0": ["REDIS7_0", "redis-server"],
   "redis-7.2": ["REDIS7_2", "redis-server"],

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { symlinkSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { before, test } from "node:test";
-import { needs, needsPosix, requireTool } from "../support/environment.ts";
+import { needsPosix } from "../support/environment.ts";
 import { PRELUDE } from "./client-suites.ts";
 import { MODULES, Project } from "./project.ts";
 
@@ -30,12 +30,7 @@ function underRun(
   );
 }
 
-async function runs(
-  body: string,
-  flags: readonly string[] = [],
-  dials = 0,
-  node = process.execPath,
-): Promise<void> {
+async function runs(body: string, flags: readonly string[] = [], dials = 0): Promise<void> {
   project.write({
     "program.cjs": `${PRELUDE}
       const net = require("node:net"), Redis = require("ioredis"), nodeRedis = require("redis");
@@ -43,7 +38,7 @@ async function runs(
       const node = (words, env) => String(execFileSync(process.execPath, words, { env })).trim();
       (async () => { ${body}; console.log("done"); process.exit(); })();`,
   });
-  assert.equal(await underRun([node, "program.cjs"], flags, dials), "done\n");
+  assert.equal(await underRun([process.execPath, "program.cjs"], flags, dials), "done\n");
 }
 
 const CLIENTS = `const url = "rediss://app:secret@db.invalid:6380/2";
@@ -76,10 +71,6 @@ const CLIENTS = `const url = "rediss://app:secret@db.invalid:6380/2";
 
 test("it serves logins, TLS, clusters and Sentinels, with a server for each address", () =>
   runs(CLIENTS));
-
-test("it serves them on the oldest Node", needs("oldest-node"), () =>
-  runs(CLIENTS, [], 0, requireTool("oldest-node")),
-);
 
 test("children and threads share the servers, and need only NODE_OPTIONS", () =>
   runs(`await new Redis(port, "localhost").set("k", "v");

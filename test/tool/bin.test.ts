@@ -13,11 +13,11 @@ test("help and version load nothing, and an old Node gets one line", async (t) =
   const node = (...words: string[]) => runProgram(process.execPath, words, { folder });
   assert.match((await node("main.mjs", "--help")).stdout, /zerohop console \[ADDRESS\]/);
   assert.match((await node("main.mjs", "-v")).stdout, /^ZeroHop server v=/);
-  const older = "Object.defineProperty(process.versions, 'node', { value: '25.9.0' })";
+  const older = "Object.defineProperty(process.versions, 'node', { value: '26.9.1' })";
   const old = await node("-e", `${older}; import('./main.mjs')`);
   assert.deepEqual(
     [old.code, old.stderr],
-    [1, `zerohop needs Node 26 or later; this is ${process.version}\n`],
+    [1, `zerohop needs Node 26.15 or later; this is ${process.version}\n`],
   );
   for (const runtime of ["bun", "deno"]) {
     const other = `${older}; process.versions.${runtime} = "1"; process.argv.push("", "-v")`;

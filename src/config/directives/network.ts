@@ -73,7 +73,7 @@ export const NETWORK: readonly DirectiveSpec[] = [
     type: integer(0, INT_MAX),
     default: "300",
     summary:
-      "Idle seconds before TCP keepalive probes start; 0 disables them. Three unanswered probes over the same period close the connection (on Node 26.0, ten in ten seconds).",
+      "Idle seconds before TCP keepalive probes start; 0 disables them. Three unanswered probes over the same period close the connection.",
   },
   {
     name: "timeout",

@@ -54,9 +54,8 @@ function closeScratch(file: number): void {
 
 function freeBytes(folder: string): number {
   try {
-    // Free blocks count in `frsize`, which early versions of Node 26 do not report.
     const stats = statfsSync(fromBinary(folder));
-    return stats.bavail * (stats.frsize ?? stats.bsize);
+    return stats.bavail * stats.frsize;
   } catch {
     return Number.POSITIVE_INFINITY;
   }

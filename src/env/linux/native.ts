@@ -95,7 +95,7 @@ export class Native {
   private readonly polled: Int32Array = new Int32Array(new ArrayBuffer(8));
   private readonly polledAddress: bigint;
 
-  /** Null if Node has no `node:ffi`. Throws if that is denied, or is not as we know it. */
+  /** Null if `node:ffi` is turned off. Throws if that is denied, or is not as we know it. */
   static load(): Native | null {
     if (loaded !== null) return loaded;
     const ffi = withoutWarnings(() => process.getBuiltinModule("node:ffi")) as Ffi | undefined;

@@ -43,7 +43,7 @@ export function openRing(name: RingName, isForced: boolean): RingLoop | string {
   if (!HAS_LAYOUTS || !isNode) return "io_uring and aio need Node on Linux x64 or arm64";
   try {
     const native = Native.load();
-    if (native === null) return "this version of Node has no node:ffi";
+    if (native === null) return "node:ffi is turned off";
     return new RingLoop(native, name === "aio" ? openAio(native) : openUring(native, isForced));
   } catch (error) {
     const text = (error instanceof Error ? error.message : String(error)).split("\n")[0]!;
