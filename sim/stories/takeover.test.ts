@@ -153,6 +153,22 @@ test("CLUSTER RESET of a replica empties its log too", () => {
   assert.equal(spare.ask("DBSIZE"), "0");
 });
 
+for (const order of ["RESET", "REPLICATE NO ONE"]) {
+  for (const files of [{ save: "3600 1" }, { appendonly: "yes" }] as Directives[]) {
+    test(`a crash right after CLUSTER ${order} revives no key: ${Object.keys(files)}`, () => {
+      const { replicate, spare, stage } = cluster(files);
+      replicate();
+      stage.until(() => (spare.storedKeys === 100 ? null : "it has no copy"));
+      stage.time.run(1000);
+      assert.equal(spare.ask("CLUSTER", ...order.split(" ")), "OK");
+      spare.kill();
+      spare.start();
+      stage.until(() => (spare.phase === "running" ? null : "it does not start"));
+      assert.equal(spare.storedKeys, 0);
+    });
+  }
+}
+
 test("quorum: files that lack a full sync do not rank like files that have it", () => {
   const stage = new Stage("takeover");
   const servers = [1, 2, 3].map(

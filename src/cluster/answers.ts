@@ -25,6 +25,8 @@ export type Answering = {
   /** Counts the keys in a slot, or with null in all slots. */
   count(slot: number | null, counted: (keys: number) => void): void;
   dropIndexes(then: () => void): void;
+  /** Saves as FLUSHALL does, so that a restart does not bring back keys and claim their slots. */
+  saveEmptied(then: () => void): void;
   /** Calls back once all threads have applied the updates sent so far. */
   settled(then: () => void): void;
   done(answer: ClusterAnswer): void;
@@ -112,7 +114,7 @@ function change(order: Change, to: Answering): void {
       to.count(null, (keys) => run(to, (node) => node.replicate(order.id, keys === 0)));
       return;
     case "detach":
-      run({ ...to, settled: (then) => to.count(null, then) }, (node) => node.detach());
+      detach(to);
       return;
     case "failover":
       run(to, (node) => node.failover(order.mode));
@@ -126,11 +128,18 @@ function change(order: Change, to: Answering): void {
   }
 }
 
+function detach(to: Answering): void {
+  let refusal: Refusal = null;
+  const settled = (then: () => void): void =>
+    to.count(null, () => (refusal === null ? to.saveEmptied(then) : then()));
+  run({ ...to, settled }, (node) => (refusal = node.detach()));
+}
+
 function reset(order: Change & { kind: "reset" }, isEmpty: boolean, to: Answering): void {
   let isReset = false;
   // Counting waits until a replica's keys are gone.
   const settled = (then: () => void): void =>
-    to.count(null, () => (isReset ? to.dropIndexes(then) : then()));
+    to.count(null, () => (isReset ? to.dropIndexes(() => to.saveEmptied(then)) : then()));
   run({ ...to, settled }, (node) => {
     const former = order.redirects ? to.rows.others() : undefined;
     const refusal = node.reset(order.isHard, isEmpty);

@@ -301,6 +301,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
           counted,
         ),
       dropIndexes: (then) => threads.run({ kind: "drop-indexes" }, then),
+      saveEmptied: (then) => threads.run({ kind: "save-emptied" }, then),
       settled: (then) => this.rows.whenInForce(then),
       // A client that reads "ok" or a new owner here must find every thread routing by it.
       done: isReport ? (answer) => this.rows.whenInForce(() => done(answer)) : done,

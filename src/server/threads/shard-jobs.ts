@@ -24,6 +24,8 @@ export type ShardJob =
   | { readonly kind: "empty"; readonly slots: readonly number[] }
   /** Drops the search indexes, on a node that has left its cluster. */
   | { readonly kind: "drop-indexes" }
+  /** Replaces the snapshot of a node that has dropped all its keys, if it has save points. */
+  | { readonly kind: "save-emptied" }
   /** Counts the keys of a run of slots, except those of a running import. */
   | { readonly kind: "count"; readonly first: number; readonly end: number }
   /** Adds up the bytes of these slots' keys, at once and without a lock. */
@@ -31,7 +33,7 @@ export type ShardJob =
   /** Waits for the commands and scripts that have started, MIGRATE included. */
   | { readonly kind: "visit" };
 
-type QueuedJob = Exclude<ShardJob, { kind: "measure" | "drop-indexes" }>;
+type QueuedJob = Exclude<ShardJob, { kind: "measure" | "drop-indexes" | "save-emptied" }>;
 type Run = Pick<RowRun, "first" | "end">;
 type Step = { readonly shard: number; readonly run: () => void };
 type Task = { readonly job: QueuedJob; readonly done: (keys: number) => void };
@@ -62,6 +64,11 @@ export class ShardJobs {
     } else if (job.kind === "drop-indexes") {
       this.host.locked(
         () => dropClusterIndexes(this.context),
+        () => done(0),
+      );
+    } else if (job.kind === "save-emptied") {
+      this.host.locked(
+        () => this.context.services.persistence.flushed(),
         () => done(0),
       );
     } else if (this.tasks.push({ job, done }) === 1) this.begin();
