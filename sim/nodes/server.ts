@@ -124,6 +124,8 @@ export class SimServer {
   duringSleep: (ms: number) => void = () => {};
   /** Called when its process ends. */
   onDown: (isPowerCut: boolean) => void = () => {};
+  /** Takes the reason if a start is refused. Without it, a refusal fails the run. */
+  onRefusal: ((problem: string) => void) | null = null;
   /** Its last process has ended by SHUTDOWN. */
   hasExited = false;
   starts = 0;
@@ -155,6 +157,7 @@ export class SimServer {
     this.name = machine?.host ?? `n${number}`;
     this.host = machine?.host ?? `10.0.0.${number}`;
     this.disk = new FaultyDisk(stage.random);
+    this.disk.unixMs = () => this.unixMs;
     this.disk.onDataErased = () => this.suffer("erased files");
     stage.network.descriptors ??= new MemoryDescriptors();
     this.disk.descriptors = stage.network.descriptors;
@@ -281,6 +284,11 @@ export class SimServer {
   private loaded(problem: string | null): void {
     if (problem === null) {
       this.phase = "running";
+      return;
+    }
+    if (this.onRefusal !== null) {
+      this.kill();
+      this.onRefusal(problem);
       return;
     }
     const { files, holed } = this.disk;

@@ -49,7 +49,7 @@ test("a rewrite that fails costs neither a start nor a write", () => {
   assert.ok(shortRuns({}, "SHUTDOWN", true) > RUNS * RUN_BYTES);
 });
 
-test("a start removes the temporary files of its own log's rewrites, and no others", () => {
+test("a start removes the temporary files of its own saves and rewrites, and no others", () => {
   const stage = new Stage("killed rewrites");
   const server = new SimServer(stage, 1, { appendonly: "yes", save: "" }, 1);
   const temporaries = (): string[] =>
@@ -69,8 +69,10 @@ test("a start removes the temporary files of its own log's rewrites, and no othe
   killDuring("BGREWRITEAOF");
   assert.deepEqual(temporaries(), []);
   assert.equal(server.ask("GET", "b"), "2");
-  // Other servers may share `dir`, with a snapshot or a log of another name.
   killDuring("BGSAVE");
+  assert.deepEqual(temporaries(), []);
+  // Other servers may share `dir`, with a snapshot or a log of another name.
+  killDuring("BGSAVE", { dbfilename: "other.rdb" });
   killDuring("BGREWRITEAOF", { appendfilename: "other.aof" });
   assert.equal(temporaries().length, 2);
 });

@@ -5,6 +5,7 @@ import { Stage } from "../nodes/stage.ts";
 import { clusterWorld } from "./cluster.ts";
 import { crashesWorld } from "./crashes.ts";
 import { failoversWorld } from "./failovers.ts";
+import { foldersWorld } from "./folders.ts";
 import { journalWorld } from "./journal.ts";
 import { lostMemberWorld } from "./lost-member.ts";
 import { operatorWorld } from "./operator.ts";
@@ -28,6 +29,7 @@ function withShortages(world: (stage: Stage) => void): (stage: Stage) => void {
 
 export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<void>>> = {
   journal: journalWorld,
+  folders: foldersWorld,
   replication: replicationWorld,
   cluster: clusterWorld,
   quorum: quorumWorld,
@@ -63,7 +65,7 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<vo
 };
 
 export const WORLDS_WITH_ELECTIONS: readonly string[] = Object.keys(WORLDS).filter(
-  (name) => !/^unsynced-|journal|replication/.test(name),
+  (name) => !/^unsynced-|journal|folders|replication/.test(name),
 );
 
 /** V8 does not count the shared memory of servers that have ended. */

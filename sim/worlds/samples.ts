@@ -37,6 +37,18 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     fresh: 150,
     least: { writes: 15, "power cut": 0.5, "full disk": 0.1, "failing disk": 0.1, repairs: 0.01 },
   },
+  folders: {
+    fixed: 40,
+    fresh: 60,
+    least: {
+      writes: 5,
+      refusals: 0.3,
+      warnings: 0.1,
+      restores: 0.5,
+      copies: 1,
+      "crashes in mid-work": 1,
+    },
+  },
   replication: {
     fixed: 10,
     fresh: 10,

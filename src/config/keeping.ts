@@ -1,6 +1,8 @@
 /** What a configuration keeps on disk. */
 import type { Change, Config } from "./config.ts";
 
+export type KeptFile = "snapshot" | "log";
+
 /** Whether a change decides which files the node writes. */
 export function concernsFiles({ name }: Change): boolean {
   return name === "dir" || name === "dbfilename" || name === "save" || name === "appendonly";

@@ -3,6 +3,7 @@
  * without returning to the event loop.
  */
 
+import { fromBinary } from "../base/bytes.ts";
 import { warnApplication } from "../env/log.ts";
 import { nodeThread } from "../env/thread-life.ts";
 import { blockingBarrier } from "../server/dispatch/barrier.ts";
@@ -17,7 +18,7 @@ export function guestHosting(): Hosting {
     helpers: () => 0,
     parkWriters: () => {},
     openPeers: () => NO_PEERS,
-    alert: (_context, text) => warnApplication(text),
+    alert: (_context, text) => warnApplication(fromBinary(text)),
     commitOptions: { mayLend: nodeThread === 0, mayPassReplicas: true, maySyncSlowly: true },
     savesInBackground: false,
     hasDirectCalls: true,

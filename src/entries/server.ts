@@ -3,7 +3,7 @@
  * server is ready is one line on standard error and exit status 1.
  */
 
-import { accessSync, constants, existsSync, openSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, constants, openSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { fromBinary, toBinary } from "../base/bytes.ts";
@@ -43,7 +43,8 @@ import { makeSharedBuffer, SystemClock, systemRandom, systemWaiting } from "../e
 import { makeWasmMemory } from "../env/webassembly.ts";
 import { systemWorld } from "../env/world.ts";
 import { actAsOwner, type SignalHandler, serveFolder } from "../folder/folder-process.ts";
-import { looksAtLog } from "../journal/aof/manifest.ts";
+import { hasData } from "../journal/opening/survey.ts";
+import { unfinishedFiles } from "../journal/snapshot/save-job.ts";
 import {
   CHUNKS_MAX,
   CLIENT_ROWS,
@@ -58,7 +59,7 @@ import { durabilityNotice } from "../node/durability-notice.ts";
 import { planMember, watchAlone } from "../node/member.ts";
 import { StartError } from "../node/start-error.ts";
 import { newHistoryId } from "../replication/history.ts";
-import { FileLocks, SAVE_ELSEWHERE } from "../server/file-locks.ts";
+import { FileLocks } from "../server/file-locks.ts";
 import { BindError } from "../server/threads/accepting/listeners.ts";
 import { logo } from "../server/threads/main/logo.ts";
 import {
@@ -146,7 +147,8 @@ function prepareFiles(config: Config): void {
     if (savesSnapshots(config)) accessSync(".", constants.W_OK);
   } catch (error) {
     const problem = withRemedy(`cannot save to ${config.dir}: ${errorText(error)}`, config.dir);
-    failStarting(config, `${problem}. ${SAVE_ELSEWHERE}`);
+    const remedy = 'Choose another folder with --dir, or keep nothing with --save ""';
+    failStarting(config, `${problem}. ${remedy}`);
   }
 }
 
@@ -296,26 +298,6 @@ function maxmemoryWarning(config: Config): string {
   );
 }
 
-/** Files that say that somebody has kept data here, and may think that this server does. */
-function warnOfUnkeptFiles(config: Config): void {
-  if (config.appendOnly) return;
-  const [log, snapshot] = [config.text("appenddirname"), config.text("dbfilename")];
-  if (existsSync(fromBinary(log))) {
-    writeLog(
-      config,
-      "warning",
-      `WARNING: ${log} is neither loaded nor written, since appendonly is no.`,
-    );
-  }
-  if (config.text("save") === "" && existsSync(fromBinary(snapshot))) {
-    writeLog(
-      config,
-      "warning",
-      `WARNING: ${snapshot} is loaded, but changes are not saved: set save or appendonly.`,
-    );
-  }
-}
-
 /** How many clients there are descriptors for; lowers `maxclients` to that, as Redis does. */
 function clientPlaces(config: Config): { most: number; warning: string } {
   const files = openFilesMax();
@@ -400,7 +382,6 @@ function logStart(supervisor: Supervisor, config: Config, warnings: readonly str
   for (const warning of [maxmemoryWarning(config), throttled])
     if (warning !== "") supervisor.log("warning", warning);
   supervisor.log("notice", durabilityNotice(config));
-  warnOfUnkeptFiles(config);
 }
 
 async function serve(supervisor: Supervisor, config: Config): Promise<void> {
@@ -465,7 +446,10 @@ async function start(
       bundles.saveCache();
       tuneCompilers();
     },
-    hasDataset: () => looksAtLog(config) || existsSync(fromBinary(config.text("dbfilename"))),
+    hasDataset: () =>
+      config.appendOnly ||
+      hasData(world.disk, config) ||
+      unfinishedFiles(world.disk, config, "snapshot").length > 0,
     holdsClients: ofFolder !== null,
     bound() {
       writePidFile(config);

@@ -1,4 +1,5 @@
 /** The main thread of a folder's server: what it does before and beside any other server's work. */
+
 import { fromBinary } from "../base/bytes.ts";
 import type { Config } from "../config/config.ts";
 import {
@@ -18,12 +19,7 @@ import { detachedProcess, networkId } from "../env/process/detached.ts";
 import { processInfo } from "../env/process/process-info.ts";
 import { keepingAlive } from "../env/real-time.ts";
 import { systemTimers } from "../env/system.ts";
-import {
-  checkLogHasManifest,
-  checkLogIsRead,
-  manifestPath,
-  setOutdatedLogAside,
-} from "../node/folder-log.ts";
+import { manifestPath } from "../journal/aof/manifest.ts";
 import { StartError } from "../node/start-error.ts";
 import type { Supervisor } from "../server/threads/main/supervisor.ts";
 import { VERSION } from "../version.ts";
@@ -153,10 +149,6 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   if (carrier !== null) markCarrier(dir, carrier);
   const plan = await planStart(dir, request);
   const { config, start } = configure(wordsOf(dir, plan));
-  const log = manifestPath(config);
-  checkLogIsRead(config, log);
-  setOutdatedLogAside(config);
-  checkLogHasManifest(config);
   protectFiles(
     dir,
     [config.text("appenddirname"), config.text("dbfilename")].map(fromBinary),
@@ -167,7 +159,7 @@ export async function serveFolder(dir: string, configure: Configure): Promise<vo
   detachedProcess.lastAtExit(lock.release);
   // Not sooner: a start that fails leaves the folder as it was.
   removePartialAddresses(dir);
-  await writeAddress(dir, { ...plan, log });
+  await writeAddress(dir, { ...plan, log: fromBinary(manifestPath(config)) });
   removeCarrier(dir, plan);
   control.ready();
   detachedProcess.answer(STARTED);

@@ -38,7 +38,7 @@ export function keepSnapshot(
   const { context, disk, pathOf } = parts;
   const name = context.config.text("dbfilename");
   const path = pathOf(name);
-  const time = Math.floor(disk.modifiedMs?.(path) ?? context.store.clock.unixMs);
+  const time = Math.floor(disk.modifiedMs(path) || context.store.clock.unixMs);
   const aside = `${pathOf(FOLDER)}/${time}-${name}`;
   const isKept =
     disk.sizeOf(aside) === disk.sizeOf(path) ||

@@ -5,14 +5,14 @@
 
 import type { Position } from "../commands/core/hosts/replication.ts";
 import type { EndOptions } from "../commands/core/hosts/server.ts";
+import { savesSnapshots } from "../config/keeping.ts";
 import { type Done, withRemedy } from "../env/files/disk.ts";
 import { wakeEach } from "../memory/doorbell.ts";
-import { LOADING } from "../server/dispatch/gate.ts";
+import { LOADING, UNWRITABLE } from "../server/dispatch/gate.ts";
 import type { Persistence, PersistenceParts } from "../server/persistence.ts";
 import type { SharedLoad } from "../server/threads/control/control-entry.ts";
 import { AppendOnly } from "./aof/append-only.ts";
-import { looksAtLog } from "./aof/manifest.ts";
-import { checkIgnoredLog, checkIgnoredSnapshot } from "./file-conflicts.ts";
+import { logPlace, NO_PARTS } from "./aof/manifest.ts";
 import { withMemoryRemedy } from "./load/lack-of-memory.ts";
 import { LoadHelper } from "./load/load-helper.ts";
 import { Journal } from "./log/journal.ts";
@@ -21,13 +21,15 @@ import { JournalOwner } from "./log/journal-owner.ts";
 import { Producer } from "./log/producer.ts";
 import { makeRing, RING_UNITS } from "./log/ring.ts";
 import { SHARED_LOG_BYTES } from "./log/shared-log.ts";
+import { type Choice, chooseFile } from "./opening/opening.ts";
+import { noteSnapshot, removeDrafts } from "./opening/snapshot-note.ts";
+import { claimLog, survey } from "./opening/survey.ts";
 import { ALONE_LINE, NoteReader, PositionNotes } from "./position-notes.ts";
 import type { Locate } from "./saved-position.ts";
 import { setDatasetAside } from "./set-aside.ts";
 import { Shutdown } from "./shutdown.ts";
-import { noteOwnSnapshot } from "./snapshot/own-snapshot.ts";
 import { emptyStore } from "./snapshot/rdb-file.ts";
-import { removeUnfinishedBases } from "./snapshot/save-job.ts";
+import { removeUnfinishedFiles } from "./snapshot/save-job.ts";
 import { SnapshotFile } from "./snapshot/snapshot-file.ts";
 import { CANCELLED } from "./snapshot/snapshot-job.ts";
 
@@ -69,19 +71,38 @@ export class FilePersistence implements Persistence {
 
   load(done: Done, prepare: () => void = () => {}): void {
     const { context, settings } = this.parts;
-    const isLogged = context.config.appendOnly;
+    const { config, files, stats } = context;
     context.gate.hold(LOADING, true);
     settings.updateSlowPath();
     const end: Done = (problem) => {
       if (problem === null) {
-        noteOwnSnapshot(context.config, context.store.clock.unixMs);
+        // A comparison replays the log, which counts as changes.
+        if (files.get("unread_log") !== 0) files.set("saved_changes", stats.sum("dirty"));
         prepare();
         settings.setReason(LOADING, false);
       }
-      done(problem && withRemedy(withMemoryRemedy(problem), context.config.dir));
+      done(problem && withRemedy(withMemoryRemedy(problem), config.dir));
     };
+    const isReadOnly = this.isReadOnly();
+    const choose: Done = (error) =>
+      error === null
+        ? chooseFile(this.parts, isReadOnly, (choice) => this.loadChosen(choice, isReadOnly, end))
+        : end(error);
+    if (!isReadOnly) removeUnfinishedFiles(this.parts);
+    // The survey reports a damaged manifest.
+    const mayAdopt = config.appendOnly && this.appendOnly.files.read() === null && !isReadOnly;
+    if (mayAdopt) this.appendOnly.files.adoptOld(choose);
+    else choose(null);
+  }
+
+  private loadChosen(choice: Choice, isReadOnly: boolean, done: Done): void {
+    if ("refusal" in choice) {
+      done(choice.refusal);
+      return;
+    }
+    const { appendOnly } = this;
+    const source = choice.loads === "log" ? appendOnly : this.snapshot;
     const loaded: Done = (problem) => {
-      const source = isLogged && !files.isEmpty ? this.appendOnly : this.snapshot;
       this.position = source.position;
       if (this.isMember) this.restored = source.notes;
       if (this.restored.isFlushed) {
@@ -89,24 +110,60 @@ export class FilePersistence implements Persistence {
         this.position = null;
       }
       this.freezeRank();
-      if (problem === null && isLogged) this.resumeLog(source.notes, end);
-      else end(problem);
+      if (problem === null && isReadOnly) this.stopWrites();
+      if (problem !== null || !this.parts.context.config.appendOnly) done(problem);
+      else
+        this.resumeLog(source.notes, (error) => {
+          if (error === null) this.markLog();
+          done(error);
+        });
     };
-    const { files } = this.appendOnly;
-    const load: Done = (conflict) => {
-      if (conflict !== null) end(conflict);
-      else if (isLogged && !files.isEmpty) this.appendOnly.load(loaded);
-      else this.loadSnapshot(loaded);
-    };
-    const check: Done = (error) => {
-      if (error !== null || files.isEmpty) load(error);
-      else if (isLogged) checkIgnoredSnapshot(this.parts, files, load);
-      else checkIgnoredLog(this.parts, files, load);
-    };
-    if (isLogged) removeUnfinishedBases(this.parts);
-    const problem = looksAtLog(this.parts.context.config) ? files.read() : null;
-    if (isLogged && problem === null) files.adoptOld(check);
-    else check(problem);
+    appendOnly.isReadOnly = isReadOnly;
+    if (source === appendOnly) appendOnly.load(loaded);
+    else {
+      appendOnly.files.manifest = NO_PARTS;
+      this.loadSnapshot(loaded);
+    }
+  }
+
+  /** Brings the files beside the manifest up to date, once the log runs. */
+  private markLog(): void {
+    const { context, hosting, lockedDisk } = this.parts;
+    const { config } = context;
+    // A doubtful snapshot that could not be kept must stay doubtful.
+    if (survey(lockedDisk, config).snapshot !== "doubtful") noteSnapshot(lockedDisk, config);
+    removeDrafts(lockedDisk, config);
+    if (hosting.hasDirectCalls) claimLog(lockedDisk, config);
+  }
+
+  /** Whether this is a store on its own that would keep its writes, but cannot. */
+  private isReadOnly(): boolean {
+    const { context, disk, hosting } = this.parts;
+    const { config } = context;
+    if (!hosting.hasDirectCalls || this.isMember || config.text("replicaof") !== "") return false;
+    if (!config.appendOnly) return savesSnapshots(config) && disk.isReadOnly(config.dir);
+    return disk.isReadOnly(config.dir) || disk.isReadOnly(logPlace(config).folder);
+  }
+
+  private stopWrites(): void {
+    const { context, hosting, settings } = this.parts;
+    const reason = `${context.config.dir} cannot be written, so this store only reads`;
+    context.files.set("log_whole", 0);
+    settings.publishConfig([
+      { name: "appendonly", text: "no" },
+      { name: "save", text: "" },
+    ]);
+    settings.setReason(UNWRITABLE, true, `READONLY ${reason}`);
+    hosting.alert(context, reason);
+  }
+
+  shortenLog(done: () => void): void {
+    const { context, disk } = this.parts;
+    const { config } = context;
+    const journal = this.journals.of("file");
+    const dataBytes = savesSnapshots(config) ? disk.sizeOf(logPlace(config).snapshot) : null;
+    if (journal === null) done();
+    else this.appendOnly.shorten(journal, dataBytes, done);
   }
 
   private get isMember(): boolean {
@@ -125,8 +182,16 @@ export class FilePersistence implements Persistence {
   }
 
   private loadSnapshot(done: Done): void {
-    const opened = this.snapshot.open(this.parts.disk);
-    const name = this.parts.context.config.text("dbfilename");
+    const { context, disk, hosting } = this.parts;
+    const { config, log } = context;
+    const opened = this.snapshot.open(disk);
+    const name = config.text("dbfilename");
+    // Somebody has kept data here, and may think that this server does.
+    if (opened.ok && !config.appendOnly && !savesSnapshots(config) && !hosting.hasDirectCalls)
+      log(
+        "warning",
+        `WARNING: ${name} is loaded, but changes are not saved: set save or appendonly.`,
+      );
     const end: Done = (problem) => done(problem === null ? null : `${name}: ${problem}`);
     if (opened.ok) this.snapshot.load(opened.file, this.parts.locked, end, true);
     else end(opened.isMissing ? null : opened.error);

@@ -2,10 +2,12 @@
  * Keeps a member's old data in the folder `discarded` when its new primary may lack some of that
  * data. If this fails, the member logs a warning and continues.
  */
+
 import type { Done } from "../env/files/disk.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
 import { FOLDER } from "./kept-files.ts";
 import type { JournalDeps } from "./log/journal-deps.ts";
+import { renaming } from "./snapshot/rdb-file.ts";
 import { saveSnapshot } from "./snapshot/save-job.ts";
 import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
 
@@ -56,7 +58,10 @@ export function setDatasetAside(parts: JournalDeps, file: SnapshotFile, done: ()
   const path = `${pathOf(FOLDER)}/single-server.rdb`;
   const end: Done = (error) => report(parts, "The data of the single server", path, error);
   const problem = disk.makeFolder(pathOf(FOLDER));
-  locked(() => (problem === null ? file.write(lockedDisk, path, false, end) : end(problem)), done);
+  locked(
+    () => (problem === null ? file.write(renaming(lockedDisk, path), end) : end(problem)),
+    done,
+  );
 }
 
 /** Saves the keys of one scope to a file of their own, since all scopes share the data files. */

@@ -18,6 +18,7 @@ import { NO_BASE } from "./log/journal.ts";
 import type { JournalDeps } from "./log/journal-deps.ts";
 import type { JournalOwner } from "./log/journal-owner.ts";
 import type { Producer } from "./log/producer.ts";
+import { isUntouched } from "./opening/unread-log.ts";
 import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
 
 /**
@@ -94,8 +95,9 @@ export class Shutdown {
 
   /** Ask anew after each wait: an operator may change the save points meanwhile. */
   private wantsSnapshot({ saves }: EndOptions): boolean {
-    const { config } = this.parts.context;
-    return saves === "save" || (saves === "as-configured" && config.text("save") !== "");
+    const { context } = this.parts;
+    if (saves !== "as-configured") return saves === "save";
+    return context.config.text("save") !== "" && !isUntouched(context);
   }
 
   private isReplaced({ attempt }: EndOptions): boolean {

@@ -7,12 +7,11 @@
  *   3. `planMember` reads the files of its cluster or quorum membership.
  *   4. The host binds its ports and starts its threads, the first of which loads the dataset.
  */
-import { fromBinary, toBinary } from "../base/bytes.ts";
+import { toBinary } from "../base/bytes.ts";
 import type { ServerStatus } from "../commands/core/session.ts";
 import type { Config } from "../config/config.ts";
 import type { ConfigHost } from "../config/host.ts";
 import { keepsIdentity } from "../config/keeping.ts";
-import { hasAddress } from "../env/files/folder-address.ts";
 import { type FolderLock, lockFolder } from "../env/files/folder-lock.ts";
 import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
 import type { ProcessInfo } from "../env/process/process-info.ts";
@@ -26,7 +25,6 @@ import {
 } from "../server/threads/shared-state.ts";
 import { loadOrMakeNodeId } from "../topology/identity-file.ts";
 import { VERSION } from "../version.ts";
-import { checkLogIsRead, folderManifest } from "./folder-log.ts";
 import { StartError } from "./start-error.ts";
 
 /** Another node uses the same files. */
@@ -99,16 +97,9 @@ function nodeIdOf(config: Config, { identityFiles, world }: NodeHost): string {
   return id.nodeId;
 }
 
-/** Throws a StartError if the node would ignore the log of a folder's server. */
-function locksAtStart(config: Config, locks: FileLocks): WantedLock[] {
-  const wanted = locks.wantedFor(config);
-  if (wanted.length > 0 && hasAddress(fromBinary(config.dir)))
-    checkLogIsRead(config, folderManifest(config));
-  return wanted;
-}
-
 /** Throws a LockedError, with nothing left held, if another node has the lock. */
-function keep(locks: FileLocks, wanted: WantedLock, lock: FolderLock): void {
+function keep(locks: FileLocks, wanted: WantedLock, tried: FolderLock): void {
+  const lock = locks.vet(wanted, tried);
   if (lock.kind !== "used") {
     locks.add(wanted, lock);
     return;
@@ -119,13 +110,15 @@ function keep(locks: FileLocks, wanted: WantedLock, lock: FolderLock): void {
 
 /** Of several nodes that start at the same moment, exactly one gets the locks. */
 export function lockFiles(config: Config, locks: FileLocks): Promise<void> {
-  return locksAtStart(config, locks).reduce(
-    (before, wanted) =>
-      before
-        .then(() => lockFolder(wanted.folder, wanted.name, undefined, locks.runId))
-        .then((lock) => keep(locks, wanted, lock)),
-    Promise.resolve(),
-  );
+  return locks
+    .wantedFor(config)
+    .reduce(
+      (before, wanted) =>
+        before
+          .then(() => lockFolder(wanted.folder, wanted.name, undefined, locks.runId))
+          .then((lock) => keep(locks, wanted, lock)),
+      Promise.resolve(),
+    );
 }
 
 /**
@@ -133,6 +126,6 @@ export function lockFiles(config: Config, locks: FileLocks): Promise<void> {
  * shares locks that its store holds.
  */
 export function lockFilesSync(config: Config, locks: FileLocks, joins = false): void {
-  for (const wanted of locksAtStart(config, locks))
+  for (const wanted of locks.wantedFor(config))
     keep(locks, wanted, lockFolderSync(wanted.folder, wanted.name, joins, locks.runId));
 }

@@ -9,10 +9,10 @@ import { readNodesFile } from "../cluster/nodes-file.ts";
 import { parseNodesConf } from "../cluster/state/nodes-conf.ts";
 import { type BusPort, CLUSTER_BUS, QUORUM_BUS } from "../config/bus-port.ts";
 import type { Config } from "../config/config.ts";
-import type { DirectiveName } from "../config/directive-name.ts";
 import { peerNetwork } from "../config/peer-network.ts";
 import type { TlsSwitch } from "../config/tls.ts";
 import type { World } from "../env/world.ts";
+import { hasData } from "../journal/opening/survey.ts";
 import { EVENT_RING, keepingEvents, NoteRing } from "../observe/note-ring.ts";
 import { ReplicationStatus } from "../observe/replication-status.ts";
 import { QuorumMember, readQuorumFiles } from "../quorum/quorum-member.ts";
@@ -93,21 +93,12 @@ function planQuorum(
   };
 }
 
-function hasData(config: Config, { disk }: World): boolean {
-  const pathOf = (name: DirectiveName): string =>
-    config.host.resolvePath(config.dir, config.text(name));
-  const hasFile = (["dbfilename", "appendfilename"] as const).some(
-    (name) => disk.sizeOf(pathOf(name)) !== 0,
-  );
-  return hasFile || disk.list(pathOf("appenddirname"))?.length !== 0;
-}
-
 function planCluster(config: Config, world: MemberWorld, log: Log): MemberPlan | string {
   const name = config.text("cluster-config-file");
   const read = readNodesFile(world.disk, config.host.resolvePath(config.dir, name));
   if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;
   // An empty file means a new node. Beside data it means that the node has lost its identity.
-  if (read.ok && read.file === "" && hasData(config, world))
+  if (read.ok && read.file === "" && hasData(world.disk, config))
     return `cluster-config-file ${name} is empty. Put back a copy, or remove the file to start as a new node.`;
   const text = read.ok ? read.file : "";
   const saved = text === "" ? null : parseNodesConf(text, config.flag("tls-cluster"));

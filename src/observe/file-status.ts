@@ -60,6 +60,10 @@ const NAMES = [
   /** The last attempt to begin a final snapshot (0 if that has failed), and to finish one. */
   "final_save_begun",
   "final_save_done",
+  /** Not 0 while an AOF that the start did not load is in place: see `opening/unread-log.ts`. */
+  "unread_log",
+  /** 1 once CONFIG SET has named a `dir` or `dbfilename`. */
+  "snapshot_moved",
   /** The AOF's size now, and after the last rewrite or at startup. */
   "log_bytes",
   /** Bytes waiting to be written to the AOF, and 1 during a background fsync. */

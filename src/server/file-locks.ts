@@ -5,12 +5,15 @@
  * They follow CONFIG SET. The command's thread first claims the new ones, and keeps them until the
  * holders have seen the change, so the files are never written without their lock.
  */
+
 import { fromBinary, toBinary } from "../base/bytes.ts";
 import { type Change, Config } from "../config/config.ts";
-import { keepsIdentity, savesSnapshots } from "../config/keeping.ts";
+import { SAVE_POINTS } from "../config/directives/persistence.ts";
+import { type KeptFile, keepsIdentity, savesSnapshots } from "../config/keeping.ts";
 import { hasAddress } from "../env/files/folder-address.ts";
 import { type FolderLock, lockPlace } from "../env/files/folder-lock.ts";
 import { lockFolderSync } from "../env/files/folder-lock-sync.ts";
+import { withWriterSigns } from "../env/files/writer-sign.ts";
 
 export type WantedLock = {
   readonly folder: string;
@@ -25,8 +28,10 @@ export type WantedLock = {
 
 const DIR_LOCK = "zerohop";
 
-/** The remedy for a server that cannot have its snapshot file. */
-export const SAVE_ELSEWHERE = 'Choose another folder with --dir, or keep nothing with --save ""';
+/** `refusal` is set if another node has the lock. */
+export type BriefLock = { readonly refusal: string | null; release(): void };
+
+export const NO_LOCK: BriefLock = { refusal: null, release() {} };
 
 function dirLock(config: Config, mode: string, name: string): WantedLock {
   return {
@@ -65,7 +70,8 @@ function snapshotLock(config: Config): WantedLock {
     folder: fromBinary(config.dir),
     name: fromBinary(name),
     path,
-    refusal: (processId) => `process ${processId} already saves to ${path}. ${SAVE_ELSEWHERE}`,
+    refusal: (processId) =>
+      `process ${processId} already saves to ${path}. Choose another folder with --dir`,
     warning: (error) => `${path} cannot be locked: ${error}. No other server may save to it.`,
   };
 }
@@ -112,9 +118,15 @@ export class FileLocks {
     return locks;
   }
 
+  /** Applies the signs of `writer-sign.ts` to the outcome of a lock. */
+  vet({ folder, name }: WantedLock, lock: FolderLock): FolderLock {
+    return withWriterSigns(folder, name, this.runId, lock);
+  }
+
   add(wanted: WantedLock, lock: Exclude<FolderLock, { kind: "used" }>): void {
     if (lock.kind === "impossible") {
       this.warnings.push(wanted.warning(lock.error));
+      if (lock.release) this.releases.set(keyOf(wanted), lock.release);
       return;
     }
     this.releases.set(keyOf(wanted), lock.release);
@@ -130,7 +142,7 @@ export class FileLocks {
     const claim = new FileLocks(this.kind, this.runId);
     for (const wanted of this.wantedFor(next)) {
       if (held.includes(keyOf(wanted))) continue;
-      const lock = lockFolderSync(wanted.folder, wanted.name, false, this.runId);
+      const lock = this.vet(wanted, lockFolderSync(wanted.folder, wanted.name, false, this.runId));
       if (lock.kind === "used") {
         claim.release();
         const doubt = lock.doubt === undefined ? "" : `. ${toBinary(lock.doubt)}`;
@@ -141,13 +153,25 @@ export class FileLocks {
     return claim;
   }
 
+  /** Takes the locks that save points or `appendonly` would add. */
+  lockBriefly(config: Config, files: readonly KeptFile[]): BriefLock {
+    const changes = files.flatMap((file): Change[] => {
+      if (file === "log") return config.appendOnly ? [] : [{ name: "appendonly", text: "yes" }];
+      return savesSnapshots(config) ? [] : [{ name: "save", text: SAVE_POINTS }];
+    });
+    if (changes.length === 0) return NO_LOCK;
+    const claim = this.claim(config, changes);
+    if (typeof claim === "string") return { ...NO_LOCK, refusal: claim };
+    return { refusal: null, release: () => claim.release() };
+  }
+
   /** After a change: shares the locks of its claim, and frees those that `config` does not need. */
   follow(config: Config): void {
     const wanted = new Map(this.wantedFor(config).map((lock) => [keyOf(lock), lock]));
-    for (const [key, { folder, name }] of wanted) {
+    for (const [key, one] of wanted) {
       if (this.releases.has(key)) continue;
-      const lock = lockFolderSync(folder, name, true, this.runId);
-      if (lock.kind === "held") this.releases.set(key, lock.release);
+      const lock = this.vet(one, lockFolderSync(one.folder, one.name, true, this.runId));
+      if (lock.kind !== "used" && lock.release) this.releases.set(key, lock.release);
     }
     for (const [key, release] of this.releases) {
       // The log's open file stays in the earlier `dir` until a rewrite.

@@ -3,6 +3,7 @@
 import type { ReplicationView } from "../commands/core/hosts/replication.ts";
 import type { PersistenceHost } from "../commands/core/hosts/server.ts";
 import type { Change } from "../config/config.ts";
+import type { KeptFile } from "../config/keeping.ts";
 import type { SideThread } from "../env/side-thread.ts";
 import type { Devices } from "../env/world.ts";
 import type { ShardLocks } from "../keyspace/flush.ts";
@@ -11,6 +12,7 @@ import type { Waiting } from "../memory/lock.ts";
 import type { ThreadContext } from "./context.ts";
 import type { Dispatcher } from "./dispatch/dispatcher.ts";
 import type { DispatchLocks } from "./dispatch/shard-locks.ts";
+import type { BriefLock } from "./file-locks.ts";
 import type { Hosting } from "./hosting.ts";
 import type { SharedLoad } from "./threads/control/control-entry.ts";
 
@@ -34,6 +36,8 @@ export type Persistence = PersistenceHost & {
   dropUnflushed(): void;
   /** On the journal's thread: calls back once the append-only file, if any, is on the disk. */
   syncLog(done: (error: string | null) => void): void;
+  /** On the journal's thread, after the last snapshot: rewrites the log if that is far longer. */
+  shortenLog(done: () => void): void;
   joinLoad(load: SharedLoad): void;
   joinReplay(batch: SharedArrayBuffer): void;
   /** This thread was woken. */
@@ -53,6 +57,8 @@ export type SharedReasons = {
   /** Broadcasts changes in replication state. */
   changeReplication(changes: Partial<ReplicationView>): void;
   publishConfig(changes: Change[]): void;
+  /** Locks files that the node is about to replace, unless it holds their locks anyway. */
+  lockFiles(files: readonly KeptFile[]): BriefLock;
 };
 
 export type PersistenceParts = Devices & {

@@ -102,7 +102,7 @@ describe("open({ dir })", () => {
     await run(`(globalThis.store = open(${JSON.stringify({ dir })})).incr("runs");`);
     assert.throws(() => open({ dir, appendonly: false }), {
       code: "DATA",
-      message: /only appendonlydir has.* move appendonlydir away.* turn appendonly on/,
+      message: /only appendonlydir has.* turn appendonly on.* move appendonlydir away/,
     });
     assert.equal(visit({ dir }), 3);
   });

@@ -18,7 +18,7 @@ async function plain({ dir }: Folder, ...words: string[]): Promise<string> {
     .stderr;
 }
 
-const DIFFERS = /writes that only appendonlydir has.* move appendonlydir away.* turn appendonly on/;
+const DIFFERS = /writes that only appendonlydir has.* turn appendonly on.* move appendonlydir away/;
 
 /** Leaves a stopped folder in which k is v. */
 async function fill(folder: Folder, options = {}): Promise<void> {
@@ -232,7 +232,7 @@ describe("files", () => {
     assert.equal(await ask(await folder.ensure(), "GET", "k"), "v");
   });
 
-  test("a refusal prefers a later snapshot only if it was saved without the log", async (t) => {
+  test("a refusal's first advice keeps the data, whatever the times of the files", async (t) => {
     const folder = new Folder(t);
     const snapshot = path.join(folder.dir, "dump.rdb");
     const server = await folder.ensure();
@@ -242,12 +242,12 @@ describe("files", () => {
     // As after a BGSAVE that outlasts the last write, or a copy of the folder.
     const later = new Date(Date.now() + 60_000);
     fs.utimesSync(snapshot, later, later);
-    assert.match(await plain(folder), /Set appendonly yes/);
+    assert.match(await plain(folder), /only appendonlydir has\. To load them, turn appendonly on/);
     await assert.rejects(folder.ensure({ appendonly: false }), DIFFERS);
     const unlogged = new Folder(t);
     await fill(unlogged, { appendonly: false });
     fs.copyFileSync(path.join(unlogged.dir, "dump.rdb"), snapshot);
-    assert.match(await plain(folder), /dump.rdb is newer/);
+    assert.match(await plain(folder), /only appendonlydir has\. Copy the folder first/);
   });
 
   test("a store's visit keeps no folder from going on without a log", async (t) => {
@@ -275,7 +275,7 @@ describe("files", () => {
     await fill(folder);
     const ignores = /would ignore its append-only file/;
     assert.throws(() => built.open({ dir, appendonly: false }), DIFFERS);
-    assert.match(await plain(folder), ignores);
+    assert.match(await plain(folder), DIFFERS);
     assert.match(await plain(folder, "--appendonly", "yes", "--appenddirname", "other"), ignores);
     await assert.rejects(folder.ensure({ appendonly: false }), DIFFERS);
     await assert.rejects(folder.ensure({ appendfilename: "other.aof" }), ignores);

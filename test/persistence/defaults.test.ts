@@ -109,7 +109,7 @@ describe("the default save points", { ...needsOurs(), ...needsPosix("signals") }
     const { code, stderr } = await runZeroHop(commandLine({ dir, port: "auto" }));
     assert.equal(code, 1);
     assert.match(stderr, new RegExp(`process ${first.pid} already saves to .*dump.rdb`));
-    assert.match(stderr, REMEDY);
+    assert.match(stderr, /with --dir$/m);
     for (const options of [{ save: "" }, { ...DEFAULT_SAVE, dbfilename: "other.rdb" }])
       await (await start(dir, options)).stop();
     await first.end("SIGKILL");

@@ -4,12 +4,13 @@ import { StoreError } from "../../api/errors.ts";
 import { toBinary } from "../../base/bytes.ts";
 import { parseRedisUrl } from "../../base/redis-url.ts";
 import type { CommandTable } from "../../commands/core/table.ts";
+import { waitingDisk } from "../../env/files/disk.ts";
 import { realTime } from "../../env/real-time.ts";
+import { survey } from "../../journal/opening/survey.ts";
 import { startThread } from "../open.ts";
 import { configOf } from "../options.ts";
 import { Store } from "../store.ts";
 import type { ReplicaOptions, StoreOptions } from "../types.ts";
-import { hasOwnLog } from "./log-claim.ts";
 
 const POLL_MS = 5;
 const TIMEOUT_MS = 10_000;
@@ -31,7 +32,8 @@ export async function openReplicaStore(
   // The primary has the data, and only a snapshot lets a replica resume after a crash. But a log
   // that is there must stay current, since the next `open` loads it.
   const appendonly =
-    settings.appendonly ?? (settings.dir !== undefined && hasOwnLog(configOf(settings)));
+    settings.appendonly ??
+    (settings.dir !== undefined && survey(waitingDisk, configOf(settings)).log === "whole");
   const thread = startThread({ ...settings, appendonly }, commands);
   const store = new Store(thread);
   const { context } = thread.server;

@@ -13,15 +13,14 @@ import { errorText } from "../../env/config-host.ts";
 import { type Done, deferredDisk, waitingDisk } from "../../env/files/disk.ts";
 import { hasAddress } from "../../env/files/folder-address.ts";
 import { MemoryDisk } from "../../env/files/memory-disk.ts";
+import { warnApplication } from "../../env/log.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/aof/append-file.ts";
-import { looksAtLog } from "../../journal/aof/manifest.ts";
+import { isUntouched } from "../../journal/opening/unread-log.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
-import { checkLogHasManifest, setOutdatedLogAside } from "../../node/folder-log.ts";
 import { planMember } from "../../node/member.ts";
 import { OwnedWorld } from "../../node/owned-world.ts";
-import { StartError } from "../../node/start-error.ts";
 import { SUBSYSTEMS } from "../../node/subsystems.ts";
 import { Reply } from "../../protocol/reply.ts";
 import { OFFSET } from "../../replication/waits.ts";
@@ -43,7 +42,6 @@ import { JOURNAL_ENDED, LAPSED, NOT_LOGGED, NOT_TAKEN } from "../unconfirmed.ts"
 import { FirstThread, PATIENCE_MS } from "./first-thread.ts";
 import { HandleTasks } from "./handle-tasks.ts";
 import { LastRing } from "./last-ring.ts";
-import { checkLogClaim, claimLog } from "./log-claim.ts";
 import { ReplicationLinks } from "./replication-links.ts";
 
 /** From another handle to the first one. */
@@ -148,10 +146,11 @@ export class StoreNode {
       const locks = new FileLocks("store", status.runId);
       lockFilesSync(config, locks, joins);
       this.handle.fileLocks = locks;
+      // A store that cannot write its folder needs no lock.
+      if (!joins && locks.warnings.length > 0 && !waitingDisk.isReadOnly(config.dir))
+        warnApplication(fromBinary(locks.warnings[0]!));
     } catch (error) {
-      if (!(error instanceof StartError)) throw error;
-      if (!(error instanceof LockedError))
-        throw new StoreError(`DATA ${fromBinary(error.message)}`);
+      if (!(error instanceof LockedError)) throw error;
       if (error.doubt !== "")
         throw new StoreError(`DATA ${fromBinary(config.dir)} is in use. ${error.doubt}`);
       if (hasAddress(fromBinary(config.dir))) {
@@ -212,15 +211,7 @@ export class StoreNode {
     const { context, persistence } = this.handle.server;
     const { config } = context;
     if (config.text(config.appendOnly ? "appenddirname" : "dbfilename") === "") return null;
-    try {
-      if (looksAtLog(config)) checkLogClaim(config);
-      setOutdatedLogAside(config);
-      if (config.appendOnly) checkLogHasManifest(config);
-    } catch (error) {
-      return error instanceof StartError ? fromBinary(error.message) : errorText(error);
-    }
     const problem = this.finish((done) => persistence.load(done));
-    if (problem === null && config.appendOnly) claimLog(config);
     return problem && fromBinary(problem);
   }
 
@@ -453,7 +444,7 @@ export class StoreNode {
   /** The creator saves for handles that close before it. Those that outlive it may never close. */
   private owesSnapshot(isLast: boolean): boolean {
     const { config, files, stats } = this.handle.server.context;
-    if (!savesSnapshots(config)) return false;
+    if (!savesSnapshots(config) || isUntouched(this.handle.server.context)) return false;
     if (files.get("emptied") !== 0) return false;
     if (this.isCreator) return true;
     const { members } = this.handle;
@@ -508,6 +499,7 @@ export class StoreNode {
     }
     if (problem !== null) throw new StoreError(`DATA The store could not be saved: ${problem}`);
     if (!endsJournal) return;
+    if (isLogged) this.finish((done) => persistence.shortenLog(() => done(null)));
     const endsWrites = isLogged || context.groups !== null;
     // LOG_FAILS would also fail the calls that wait for the commit which follows.
     if (endsWrites) this.handle.work(() => settings.setReason(CLOSING, true, FIRST_CLOSED));

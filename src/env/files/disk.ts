@@ -20,6 +20,7 @@ import {
   readdirSync,
   readFileSync,
   readSync,
+  rmdirSync,
   statSync,
   write,
   writeSync,
@@ -31,6 +32,7 @@ import { errorText } from "../config-host.ts";
 import { freeInBackground } from "./background-deletion.ts";
 import { openFile, renameFile, unlinkFile } from "./blocked-files.ts";
 import { type Lendable, systemDescriptors } from "./descriptors.ts";
+import { isReadOnly, readEnd, replaceError } from "./file-probes.ts";
 import { type ScratchFiles, systemScratch } from "./scratch-file.ts";
 import { syncFolder, syncFolderNow } from "./sync-folder.ts";
 
@@ -84,7 +86,13 @@ export type Disk = {
   /** Bytes in a file, 0 if there is none; null if the system cannot tell. */
   sizeOf(path: string): number | null;
   /** When a file was last written, in Unix milliseconds; 0 if the system cannot tell. */
-  modifiedMs?(path: string): number;
+  modifiedMs(path: string): number;
+  /** Up to `length` bytes from one end of a file, at once; none if it cannot be read. */
+  readEnd(path: string, end: "head" | "tail", length: number): Uint8Array;
+  /** Whether the path exists, and this process may not write there. */
+  isReadOnly(path: string): boolean;
+  /** Why no rename could replace this file although its folder can be written, or null. */
+  replaceError(path: string): string | null;
   /** As `rename`, at once, and only as durable as the system makes it. */
   move(from: string, to: string): string | null;
   /** Gives a file a second name, which must be free. */
@@ -95,6 +103,8 @@ export type Disk = {
   list(folder: string): readonly string[] | null;
   /** It may be there. */
   makeFolder(path: string): string | null;
+  /** Does nothing unless the folder is empty. */
+  removeFolder(path: string): void;
   readonly scratch: ScratchFiles;
 };
 
@@ -304,6 +314,9 @@ function systemDisk(calls: Calls): Disk {
       const found = opened(() => statSync(fromBinary(path)).mtimeMs);
       return found.ok ? found.file : 0;
     },
+    readEnd: (path, end, length) => readEnd(fromBinary(path), end === "tail", length),
+    isReadOnly: (path) => isReadOnly(fromBinary(path)),
+    replaceError: (path) => replaceError(fromBinary(path)),
     move: (from, to) => errorOf(() => replace(from, to)),
     link: (from, to) => errorOf(() => linkSync(fromBinary(from), fromBinary(to))),
     remove(path) {
@@ -324,6 +337,7 @@ function systemDisk(calls: Calls): Disk {
     },
     makeFolder: (path) =>
       errorOf(() => mkdirSync(fromBinary(path), { recursive: true, mode: FOLDER_MODE })),
+    removeFolder: (path) => void errorOf(() => rmdirSync(fromBinary(path))),
     scratch: systemScratch,
   };
 }

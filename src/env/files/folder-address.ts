@@ -2,6 +2,7 @@
  * The file in which the server of a folder keeps its address from one start to the next. It also
  * marks the folder for other servers and stores, which must not ignore the log.
  */
+
 import {
   closeSync,
   existsSync,
@@ -12,6 +13,7 @@ import {
   statSync,
 } from "node:fs";
 import { join } from "node:path";
+import { fromBinary, toBinary } from "../../base/bytes.ts";
 import { unlinkFile } from "./blocked-files.ts";
 import { ADDRESS_FILE } from "./folder-names.ts";
 import { otherOwner } from "./folder-owner.ts";
@@ -48,6 +50,11 @@ export function readAddress(folder: string): FolderAddress | null {
   } finally {
     closeSync(file);
   }
+}
+
+/** `log` in the contents of an address file, or "". Both are binary strings. */
+export function logOfAddress(text: string): string {
+  return toBinary(parse(fromBinary(text))?.log ?? "");
 }
 
 function parse(text: string): FolderAddress | null {

@@ -17,6 +17,7 @@ import {
   lockNames,
   lockServer,
   newLockName,
+  openToReaders,
   otherLockNames,
   processIdOf,
   removeEntry,
@@ -62,6 +63,7 @@ export function lockFolderSync(
     address.release();
     if (!server.listening) throw new Error("No socket can be made there");
     addEntry(folder, own);
+    openToReaders(folder, own);
     holder = joins ? undefined : holderOf(folder, what, own);
     ignored = unusableEntries(folder, what, own);
   } catch (error) {

@@ -24,6 +24,7 @@ import {
   lockNames,
   lockServer,
   newLockName,
+  openToReaders,
   processIdOf,
   removeEntry,
   socketAddress,
@@ -44,8 +45,8 @@ export type FolderLock =
   | HeldLock
   /** `doubt` is set if an error has kept the holder out of reach. */
   | { kind: "used"; processId: string; doubt?: string | undefined }
-  /** No socket can be made there. */
-  | { kind: "impossible"; error: string };
+  /** No socket can be made there. `release` removes a sign that stands in for it. */
+  | { kind: "impossible"; error: string; release?: () => void };
 
 type Other = "gone" | "looking" | "holding";
 
@@ -61,7 +62,7 @@ export function lockPlace(path: string): { folder: string; name: string } {
 export async function lockFolder(
   path: string,
   what = "zerohop",
-  serve: (peer: LineSocket) => void = (peer) => peer.end(),
+  serve?: (peer: LineSocket) => void,
   runId?: string,
 ): Promise<FolderLock> {
   const folder = resolve(path);
@@ -72,9 +73,10 @@ export async function lockFolder(
   try {
     lock = await listen(folder, own, (peer) => {
       peer.send(isHeld ? HOLDING : LOOKING);
-      if (isHeld) serve(peer);
+      if (isHeld && serve !== undefined) serve(peer);
       else peer.end();
     });
+    if (serve === undefined) openToReaders(folder, own);
     for (;;) {
       const other = await strongest(folder, what, own);
       if (other === null) break;

@@ -7,6 +7,7 @@
  * used twice, so any process may remove the entry of a socket that refuses connections.
  */
 import {
+  chmodSync,
   lstatSync,
   readdirSync,
   realpathSync,
@@ -73,6 +74,19 @@ export function addEntry(folder: string, name: string): void {
   if (isWindows) writeFileSync(join(folder, name), "", { flag: "wx" });
   // Only an account that may connect to a socket can tell that its process has ended.
   else giveToOwner(folder, name);
+}
+
+/**
+ * For a socket that serves no requests. Connecting needs write permission, so this lets the
+ * accounts that may read the process's files find out whether it has ended.
+ */
+export function openToReaders(folder: string, name: string): void {
+  try {
+    const { mode } = lstatSync(join(folder, name));
+    chmodSync(join(folder, name), mode | ((mode & 0o044) >> 1));
+  } catch {
+    // The file system has no permissions for sockets.
+  }
 }
 
 export function removeEntry(folder: string, name: string): void {

@@ -12,6 +12,7 @@ export class MemoryFile {
   size = 0;
   /** The first so many bytes would outlive a power cut. */
   synced = 0;
+  modifiedMs = 0;
   /** The errors of its syncs so far. */
   readonly syncErrors: string[] = [];
   /** Ranges that a failed sync has dropped. Reads still find them, but the disk has zeros. */
@@ -44,6 +45,8 @@ export class MemoryDisk {
   descriptors: MemoryDescriptors | null = null;
   /** The open files without a name, by descriptor. */
   readonly scratchFiles: Map<number, MemoryFile> = new Map();
+  /** The clock that dates the files. */
+  unixMs: () => number = () => 0;
   private lastScratch = 0;
 
   /** The disk as a node sees it. `later` runs the slow calls, and so decides how long they take. */
@@ -57,6 +60,14 @@ export class MemoryDisk {
         later(() => done(error ?? this.syncName(to)));
       },
       sizeOf: (path) => this.files.get(path)?.size ?? 0,
+      modifiedMs: (path) => this.files.get(path)?.modifiedMs ?? 0,
+      readEnd: (path, end, length) => {
+        const bytes = this.files.get(path)?.bytes ?? new Uint8Array(0);
+        return new Uint8Array(end === "head" ? bytes.subarray(0, length) : bytes.subarray(-length));
+      },
+      isReadOnly: () => false,
+      replaceError: () => null,
+      removeFolder: () => {},
       move: (from, to) => this.move(from, to),
       link: (from, to) => {
         const file = this.files.get(from);
@@ -103,6 +114,7 @@ export class MemoryDisk {
 
   protected append(file: MemoryFile, bytes: Uint8Array): string | null {
     file.append(bytes);
+    file.modifiedMs = this.unixMs();
     return null;
   }
 
@@ -128,6 +140,7 @@ export class MemoryDisk {
   private output(path: string, kept: number, later: Later): DiskFile {
     const file = this.files.get(path) ?? new MemoryFile();
     this.files.set(path, file);
+    if (kept === 0 || kept < file.size) file.modifiedMs = this.unixMs();
     file.truncate(kept);
     let isOpen = true;
     let descriptor = -1;

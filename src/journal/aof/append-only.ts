@@ -16,6 +16,8 @@ import { setEndAside } from "../kept-files.ts";
 import { FileFeed } from "../load/file-feed.ts";
 import type { Journal } from "../log/journal.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
+import { noteFor, noteSnapshot } from "../opening/snapshot-note.ts";
+import { clearWayFor } from "../opening/unread-log.ts";
 import { NOTES_AUX_FIELD, NoteReader } from "../position-notes.ts";
 import { LogApplier } from "../replay/apply.ts";
 import { ApplySession } from "../replay/apply-session.ts";
@@ -44,6 +46,8 @@ const RETRY_SECONDS = 5;
 const FAILURES_BEFORE_BACKOFF = 3;
 const BACKOFF_SECONDS_MIN = 60;
 const BACKOFF_SECONDS_MAX = 3600;
+/** Replaying this much takes less time than the syncs of a rewrite. */
+const SPARE_BYTES = 32 * 1024;
 const EARLIER_SYNC = "a sync failed before the restart";
 
 type Fallback = Pick<Turnover, "mayReplace" | "replace">;
@@ -58,6 +62,8 @@ export class AppendOnly {
   /** The last loaded part has a note with the defaults for new filters. */
   private hasDefaultsNote = false;
   state: LogState = "off";
+  /** The log is loaded but not continued, so a torn end stays where it is. */
+  isReadOnly = false;
   /** The replication position at the end of the loaded log, if it records one. */
   position: Position | null = null;
   readonly notes: NoteReader = new NoteReader();
@@ -190,7 +196,8 @@ export class AppendOnly {
       } else if (isLast && config.flag("aof-load-truncated")) {
         log("warning", `!!! Warning: short read while loading the AOF file ${name}!!!`);
         log("warning", `AOF ${name} loaded anyway because aof-load-truncated is enabled`);
-        setEndAside(this.parts, path, good, done);
+        if (this.isReadOnly) done(null);
+        else setEndAside(this.parts, path, good, done);
       } else {
         done(`it ends within a command, at offset ${good}${CUT_SHORT}`);
       }
@@ -272,13 +279,22 @@ export class AppendOnly {
 
   /** Writes only a base, for when logging is off. */
   rewriteAlone(): void {
-    const { context } = this.parts;
-    const { files, log } = context;
+    const { context, lockedDisk, settings } = this.parts;
+    const { config, files, log } = context;
     files.set("rewriting_since", this.parts.unixSeconds());
     files.set("rewrite_asked", 0);
-    const problem = this.files.read() ?? this.files.makeFolder();
+    const lock = settings.lockFiles(["log"]);
+    const problem =
+      lock.refusal ??
+      clearWayFor(this.parts, "log") ??
+      this.files.read() ??
+      this.files.makeFolder();
+    // The base covers the present snapshot, but none that is saved meanwhile.
+    const note = noteFor(lockedDisk, config);
     const base = this.files.nextBase();
     const end: Done = (error) => {
+      if (error === null) noteSnapshot(lockedDisk, config, note);
+      lock.release();
       files.set("rewriting_since", 0);
       if (error === null) files.set("rewrites", files.get("rewrites") + 1);
       else log("warning", `Background AOF rewrite failed: ${error}`);
@@ -329,6 +345,20 @@ export class AppendOnly {
     else done();
   }
 
+  /**
+   * Rewrites a log that is much longer than `dataBytes`, the size of a current snapshot, so that the
+   * next start need not replay its history. A failure leaves the log as it is.
+   */
+  shorten(journal: Journal, dataBytes: number | null, done: () => void): void {
+    const { config, files } = this.parts.context;
+    this.countBytes(journal);
+    const needed = dataBytes ?? files.get("log_base_bytes");
+    const isLong = files.get("log_bytes") - needed > Math.max(needed / 4, SPARE_BYTES);
+    const isAllowed = config.number("auto-aof-rewrite-percentage") > 0;
+    if (isLong && isAllowed && files.get("rewriting_since") === 0) this.rewrite(journal, done);
+    else done();
+  }
+
   /** True if the log has grown enough for an automatic rewrite, which the caller must begin. */
   private noteIfDue(): boolean {
     const { config, files, log } = this.parts.context;
@@ -359,7 +389,10 @@ export class AppendOnly {
       done(stopped() ?? error);
     };
     // Check now: failing to create the part later would stop the log.
-    const failure = this.files.makeFolder() ?? (journal.file && this.files.tryMaking(part));
+    const failure =
+      clearWayFor(this.parts, "log") ??
+      this.files.makeFolder() ??
+      (journal.file && this.files.tryMaking(part));
     if (failure !== null) {
       end(failure);
       return;
@@ -445,7 +478,9 @@ export class AppendOnly {
       files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
     if (error === null) {
       files.set("rewrites", files.get("rewrites") + 1);
+      const isNew = !this.isComplete;
       files.set("log_whole", 1);
+      if (isNew) noteSnapshot(this.parts.lockedDisk, context.config);
       if (this.owesBase && !journal.file?.isFailing) this.failed(null);
       this.advance("baseWritten");
       this.earlierBytes = disk.sizeOf(path) ?? 0;

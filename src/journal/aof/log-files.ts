@@ -17,6 +17,7 @@ import {
   incrementName,
   isPartName,
   type LogPart,
+  logPlace,
   type Manifest,
   manifestName,
   NO_PARTS,
@@ -57,8 +58,7 @@ export class LogFiles {
   }
 
   private get folder(): string {
-    const { config } = this;
-    return config.host.resolvePath(config.dir, config.text("appenddirname"));
+    return logPlace(this.config).folder;
   }
 
   pathOf(name: string): string {
@@ -67,7 +67,7 @@ export class LogFiles {
 
   /** The single log file used before Redis 7. */
   private get oldPath(): string {
-    return this.config.host.resolvePath(this.config.dir, this.fileName);
+    return logPlace(this.config).single;
   }
 
   /** Reads the manifest, if there is one. Returns an error or null. */

@@ -20,12 +20,28 @@ export type Manifest = {
 const LINE_MAX = 1024;
 const INVALID = "Invalid AOF manifest file format";
 
-/** Whether the start reads the log's manifest, to load the log or to check it. */
-export function looksAtLog(config: Config): boolean {
-  return (
-    config.appendOnly ||
-    (config.flag("refuse-conflicting-files") && config.text("replicaof") === "")
-  );
+/** Within `dir`. */
+export function manifestPath(config: Config): string {
+  return `${config.text("appenddirname")}/${manifestName(config.text("appendfilename"))}`;
+}
+
+type LogFile = "folder" | "manifest" | "retired" | "note" | "claim" | "pointer" | "single";
+
+/** The paths of the snapshot, and of the files around the log's parts: see `opening/`. */
+export function logPlace(config: Config): Readonly<Record<LogFile | "snapshot", string>> {
+  const inDir = (name: string): string => config.host.resolvePath(config.dir, name);
+  const folder = inDir(config.text("appenddirname"));
+  const stem = `${folder}/${config.text("appendfilename")}`;
+  return {
+    folder,
+    manifest: manifestName(stem),
+    retired: `${manifestName(stem)}.retired`,
+    note: `${stem}.snapshot`,
+    claim: `${stem}.dbfilename`,
+    pointer: inDir(`${config.text("dbfilename")}.aof-path`),
+    single: inDir(config.text("appendfilename")),
+    snapshot: inDir(config.text("dbfilename")),
+  };
 }
 
 export const NO_PARTS: Manifest = { base: null, increments: [], history: [] };

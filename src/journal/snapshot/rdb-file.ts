@@ -28,6 +28,22 @@ import type { ThreadContext } from "../../server/context.ts";
 export const LOGGED_AUX_FIELD = "zerohop-aof";
 export const NO_MEMORY = "Cannot allocate memory";
 
+/** Whether the log has every write of a snapshot that is taken now. */
+export function isLogged({ config, files }: ThreadContext): boolean {
+  return config.appendOnly && files.isLogWhole;
+}
+
+/** Puts a complete file in its place, unless `objection` returns an error at the last moment. */
+export type Install = (temporary: string, objection: () => string | null, done: Done) => void;
+
+export function renaming(disk: Disk, path: string): Install {
+  return (temporary, objection, done) => {
+    const problem = objection();
+    if (problem === null) disk.rename(temporary, path, done);
+    else done(problem);
+  };
+}
+
 export function newRdbWriter(store: Store): RdbWriter {
   const writer = new RdbWriter();
   writer.isCompressing = store.rdbFormat.isCompressing;
@@ -46,7 +62,7 @@ export function beginRdb(context: ThreadContext, to: RdbWriter, isBase: boolean)
   writeAuxField(to, "ctime", String(Math.floor(store.clock.unixMs / 1000)));
   writeAuxField(to, "used-mem", String(store.heap.usedUnits() * 8));
   writeAuxField(to, "aof-base", isBase ? "1" : "0");
-  if (!isBase) writeAuxField(to, LOGGED_AUX_FIELD, context.config.appendOnly ? "1" : "0");
+  if (!isBase) writeAuxField(to, LOGGED_AUX_FIELD, isLogged(context) ? "1" : "0");
   const { all, saved } = services.indexes.catalog;
   if (saved !== NO_INDEXES) writeAuxField(to, INDEXES_AUX_FIELD, saved);
   if (all.length > 0 && context.config.flag("rdb-save-redis-indexes")) {
@@ -69,20 +85,26 @@ export function syncedAsConfigured(
 }
 
 /**
- * A temporary file that will replace `path`. `flush` appends the contents of `writer`, and `finish`
- * renames the file into place.
+ * A temporary file that will replace another. `flush` appends the contents of `writer`, and
+ * `finish` installs the file.
  */
 export class NewRdbFile {
   readonly writer: RdbWriter;
   private readonly disk: Disk;
-  private readonly path: string;
+  private readonly install: Install;
   private readonly temporary: string;
   private readonly file: OutputFile;
   private isOpen = true;
 
-  constructor(disk: Disk, path: string, temporary: string, file: OutputFile, writer: RdbWriter) {
+  constructor(
+    disk: Disk,
+    install: Install,
+    temporary: string,
+    file: OutputFile,
+    writer: RdbWriter,
+  ) {
     this.disk = disk;
-    this.path = path;
+    this.install = install;
     this.temporary = temporary;
     this.file = file;
     this.writer = writer;
@@ -106,7 +128,7 @@ export class NewRdbFile {
    * check comes last, since a newer snapshot may have been installed during a slow sync.
    */
   finish(done: Done, objection: () => string | null = () => null): void {
-    const { disk, file, path, temporary } = this;
+    const { file, temporary } = this;
     writeFileEnd(this.writer);
     this.flush((notWritten) => {
       if (notWritten !== null) {
@@ -115,9 +137,8 @@ export class NewRdbFile {
       }
       file.sync((notSynced) => {
         this.close();
-        const problem = notSynced ?? objection();
-        if (problem === null) disk.rename(temporary, path, done);
-        else done(problem);
+        if (notSynced === null) this.install(temporary, objection, done);
+        else done(notSynced);
       });
     });
   }

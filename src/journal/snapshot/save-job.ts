@@ -1,10 +1,19 @@
 /** Writes a snapshot to a file while clients keep writing to the store. */
-import type { Done } from "../../env/files/disk.ts";
+import type { Config } from "../../config/config.ts";
+import type { KeptFile } from "../../config/keeping.ts";
+import type { Disk, Done } from "../../env/files/disk.ts";
 import { ALL_KEYS, type KeyChoice } from "../../keyspace/key-choice.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { keyOf } from "../position-notes.ts";
-import { beginRdb, NewRdbFile, newRdbWriter, syncedAsConfigured } from "./rdb-file.ts";
+import {
+  beginRdb,
+  type Install,
+  NewRdbFile,
+  newRdbWriter,
+  renaming,
+  syncedAsConfigured,
+} from "./rdb-file.ts";
 import { CANCELLED, SnapshotJob } from "./snapshot-job.ts";
 
 /** Bytes per write. */
@@ -14,6 +23,8 @@ type AuxFieldWriter = (to: RdbWriter) => void;
 
 export type SavePlan = {
   readonly path: string;
+  /** By default, the file is renamed to `path`. */
+  readonly install?: Install;
   /** The snapshot is the base of an append-only log. */
   readonly isBase: boolean;
   /** Names the temporary file; random unless it is given. */
@@ -32,20 +43,34 @@ export type SavePlan = {
   readonly done: Done;
 };
 
-export function temporaryOf({ context, pathOf }: JournalDeps, id: number, end = ".rdb"): string {
-  return pathOf(`temp-${context.status.processId}-${id}${end}`);
+/** The suffix of a temporary file identifies its snapshot or log, since servers may share `dir`. */
+function endOf(config: Config, what: KeptFile): string {
+  const log = `${config.text("appenddirname")}/${config.text("appendfilename")}`;
+  return `-${keyOf(what === "log" ? log : config.text("dbfilename"))}.rdb`;
 }
 
-/** The suffix of a base's temporary file. It identifies the log, since logs may share `dir`. */
-function baseEnd({ context: { config } }: JournalDeps): string {
-  return `-${keyOf(`${config.text("appenddirname")}/${config.text("appendfilename")}`)}.rdb`;
+export function temporaryOf(parts: JournalDeps, id: number, what: KeptFile = "snapshot"): string {
+  const { config, status } = parts.context;
+  return parts.pathOf(`temp-${status.processId}-${id}${endOf(config, what)}`);
 }
 
-/** Cleans up after interrupted rewrites. Call only at startup, once the log is locked. */
-export function removeUnfinishedBases(parts: JournalDeps): void {
-  const { context, disk, pathOf } = parts;
-  for (const name of disk.list(context.config.dir) ?? [])
-    if (name.startsWith("temp-") && name.endsWith(baseEnd(parts))) disk.remove(pathOf(name));
+/** The temporary files of running or interrupted saves of the snapshot, or rewrites of the log. */
+export function unfinishedFiles(disk: Disk, config: Config, what: KeptFile): string[] {
+  const end = endOf(config, what);
+  return (disk.list(config.dir) ?? []).filter(
+    (name) => name.startsWith("temp-") && name.endsWith(end),
+  );
+}
+
+/** Call only at startup. Leaves the files of a server that is still running. */
+export function removeUnfinishedFiles({ context, disk, pathOf, settings }: JournalDeps): void {
+  for (const what of ["snapshot", "log"] as const) {
+    const names = unfinishedFiles(disk, context.config, what);
+    if (names.length === 0) continue;
+    const lock = settings.lockFiles([what]);
+    if (lock.refusal === null) for (const name of names) disk.remove(pathOf(name));
+    lock.release();
+  }
 }
 
 export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
@@ -53,7 +78,7 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
   const { choice = ALL_KEYS, done, isBase, isWanted, path } = plan;
   // Jobs wait for each other with their files open, so no two may share a name.
   const id = plan.id ?? context.random.u32();
-  const temporary = isBase ? temporaryOf(parts, id, baseEnd(parts)) : temporaryOf(parts, id);
+  const temporary = temporaryOf(parts, id, isBase ? "log" : "snapshot");
   const opened = disk.openOutput(temporary, 0);
   if (!opened.ok) {
     done(opened.error);
@@ -61,7 +86,13 @@ export function saveSnapshot(parts: JournalDeps, plan: SavePlan): void {
   }
   const writer = newRdbWriter(context.store);
   const output = syncedAsConfigured(context, opened.file, isBase);
-  const file = new NewRdbFile(disk, path, temporary, output, writer);
+  const file = new NewRdbFile(
+    disk,
+    plan.install ?? renaming(disk, path),
+    temporary,
+    output,
+    writer,
+  );
   const end: Done = (error) => {
     if (error !== null) file.giveUp();
     done(error);

@@ -1,19 +1,20 @@
 /** Writes and reads the snapshot in `dbfilename`: an RDB file that is replaced as a whole. */
 
-import { fromBinary } from "../../base/bytes.ts";
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import { savesSnapshots } from "../../config/keeping.ts";
 import type { Disk, Done, InputFile, Opened } from "../../env/files/disk.ts";
-import { isReadOnly } from "../../env/files/paths.ts";
 import { writeAuxField } from "../../rdb/file.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import type { Locked } from "../../server/dispatch/barrier.ts";
 import { SNAPSHOT_FAILS } from "../../server/dispatch/gate.ts";
+import type { BriefLock } from "../../server/file-locks.ts";
 import { keepSnapshot } from "../kept-files.ts";
 import { FileFeed } from "../load/file-feed.ts";
 import { RdbConsumer } from "../load/rdb-consumer.ts";
 import { RdbLoader } from "../load/rdb-loader.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
+import { noteFor, withNote } from "../opening/snapshot-note.ts";
+import { clearWayFor } from "../opening/unread-log.ts";
 import {
   FIRST_NOTES,
   flushedNote,
@@ -22,8 +23,16 @@ import {
   notesAt,
 } from "../position-notes.ts";
 import { type Locate, positionOfAuxFields, writePosition } from "../saved-position.ts";
-import { forgetOwnSnapshot, noteOwnSnapshot } from "./own-snapshot.ts";
-import { beginRdb, loadLibrary, NewRdbFile, newRdbWriter, syncedAsConfigured } from "./rdb-file.ts";
+import {
+  beginRdb,
+  type Install,
+  isLogged,
+  loadLibrary,
+  NewRdbFile,
+  newRdbWriter,
+  renaming,
+  syncedAsConfigured,
+} from "./rdb-file.ts";
 import { saveAll } from "./rdb-saver.ts";
 import { type SavePlan, saveSnapshot, temporaryOf } from "./save-job.ts";
 import { REPLACED } from "./snapshot.ts";
@@ -33,6 +42,9 @@ import { CANCELLED } from "./snapshot-job.ts";
 const PIECE_BYTES = 1 << 20;
 /** Pause after a snapshot that has failed, as in Redis. */
 const RETRY_SECONDS = 5;
+
+/** Names the temporary file of a save under the locks, of which there is one at a time. */
+const LOCKED_SAVE = 0;
 
 /** Values of `save_failed`. */
 const ABANDONED = 1;
@@ -124,7 +136,7 @@ export class SnapshotFile {
   /** There are save points, and the folder is not one that a store only reads. */
   private willBeReplaced(): boolean {
     const { config } = this.parts.context;
-    return savesSnapshots(config) && !isReadOnly(fromBinary(config.dir));
+    return savesSnapshots(config) && !this.parts.disk.isReadOnly(config.dir);
   }
 
   /**
@@ -157,6 +169,7 @@ export class SnapshotFile {
       isStarted = true;
     };
     let changes = 0;
+    const lock = this.lock();
     const ended = this.begin(() => changes, done);
     const isFinal = context.isFrozen;
     const { files } = context;
@@ -170,6 +183,7 @@ export class SnapshotFile {
       id,
       isWanted: () => !isOvertaken() && (isFinal || !isCancelled()),
       path: this.path,
+      install: this.installer(this.parts.disk),
       isBase: false,
       tried,
       begun: (to) => {
@@ -185,6 +199,7 @@ export class SnapshotFile {
         else locate((position) => found((to) => writePosition(to, position)));
       },
       done(error: string | null) {
+        lock.release();
         if (isOvertaken()) {
           // The newer snapshot supersedes this one.
           files.set("saving_since", 0);
@@ -194,10 +209,7 @@ export class SnapshotFile {
       },
     };
     // Deferred: the session may not be marked as waiting yet, and a dozing thread is not watched.
-    soon(() => {
-      this.forgetOwn();
-      saveSnapshot(this.parts, plan);
-    });
+    soon(() => (lock.refusal === null ? saveSnapshot(this.parts, plan) : plan.done(lock.refusal)));
   }
 
   private get path(): string {
@@ -206,14 +218,31 @@ export class SnapshotFile {
 
   /** Saves at once: all shards are locked, and the disk calls back before it returns. */
   saveLocked(done: Done, isBesideOther = false): void {
-    this.forgetOwn();
     const changes = this.parts.context.stats.sum("dirty");
-    this.write(
-      this.parts.lockedDisk,
-      this.path,
-      false,
-      this.begin(() => changes, done, isBesideOther),
-    );
+    const ended = this.begin(() => changes, done, isBesideOther);
+    const lock = this.lock();
+    if (lock.refusal === null) this.write(this.installer(this.parts.lockedDisk), ended);
+    else ended(lock.refusal);
+    lock.release();
+  }
+
+  /** A node without save points holds no lock on the snapshot, except while it replaces it. */
+  private lock(): BriefLock {
+    const { context, settings } = this.parts;
+    const movesLog = context.files.get("unread_log") > 0;
+    return settings.lockFiles(movesLog ? ["snapshot", "log"] : ["snapshot"]);
+  }
+
+  /** The only way in which the snapshot is replaced. */
+  private installer(disk: Disk): Install {
+    const { context } = this.parts;
+    const rename = renaming(disk, this.path);
+    return (temporary, objection, done) => {
+      const replace = (replaced: Done): void =>
+        rename(temporary, () => objection() ?? clearWayFor(this.parts, "snapshot"), replaced);
+      if (!isLogged(context)) replace(done);
+      else withNote(disk, context.config, noteFor(disk, context.config, temporary), replace, done);
+    };
   }
 
   /**
@@ -227,23 +256,24 @@ export class SnapshotFile {
     this.saveLocked(() => {}, this.overtake());
   }
 
-  /** Replaces the file with a complete snapshot of the current data. Returns an error or null. */
+  /**
+   * Replaces the file with a complete snapshot of the current data, unless it is another server's.
+   * Returns an error or null.
+   */
   adopt(path: string): string | null {
+    const { context, lockedDisk } = this.parts;
     let problem: string | null = null;
+    const lock = this.lock();
     this.overtake();
-    this.forgetOwn();
-    this.parts.lockedDisk.rename(path, this.path, (error) => (problem = error));
-    this.noteOwn();
+    if (lock.refusal === null)
+      this.installer(lockedDisk)(
+        path,
+        () => null,
+        (error) => (problem = error),
+      );
+    else context.log("warning", `The snapshot of the full sync is not kept: ${lock.refusal}`);
+    lock.release();
     return problem;
-  }
-
-  private forgetOwn(): void {
-    this.parts.diskWatch.blocking(forgetOwnSnapshot)(this.parts.context.config);
-  }
-
-  private noteOwn(): void {
-    const { config, store } = this.parts.context;
-    this.parts.diskWatch.blocking(noteOwnSnapshot)(config, store.clock.unixMs);
   }
 
   /**
@@ -271,7 +301,6 @@ export class SnapshotFile {
     const began = store.clock.monotonicMs();
     if (!isBesideOther) files.set("saving_since", unixSeconds());
     return (error) => {
-      this.noteOwn();
       if (!isBesideOther) files.set("saving_since", 0);
       files.set("tried_at", unixSeconds());
       // An abandoned snapshot says nothing about the disk, so it does not stop writes.
@@ -293,24 +322,24 @@ export class SnapshotFile {
     };
   }
 
-  /** Writes the whole dataset to a file; `isBase` if it starts an append-only log. */
-  write(disk: Disk, path: string, isBase: boolean, done: Done): void {
-    const { context, pathOf } = this.parts;
-    const { status, store } = context;
-    const temporary = pathOf(`temp-${status.processId}.rdb`);
+  /** Writes the whole dataset to a file at once. All shards must be locked. */
+  write(install: Install, done: Done): void {
+    const { context, lockedDisk: disk } = this.parts;
+    const { store } = context;
+    const temporary = temporaryOf(this.parts, LOCKED_SAVE);
     const opened = disk.openOutput(temporary, 0);
     if (!opened.ok) {
       done(opened.error);
       return;
     }
     const writer = newRdbWriter(store);
-    const output = syncedAsConfigured(context, opened.file, isBase);
-    const file = new NewRdbFile(disk, path, temporary, output, writer);
+    const output = syncedAsConfigured(context, opened.file, false);
+    const file = new NewRdbFile(disk, install, temporary, output, writer);
     let problem: string | null = null;
     const flushed = (error: string | null): void => {
       problem ??= error;
     };
-    beginRdb(context, writer, isBase);
+    beginRdb(context, writer, false);
     this.writeNotes(writer);
     saveAll(store, writer, () => {
       if (problem !== null) writer.skip();

@@ -3,11 +3,12 @@
  * append-only file may ignore the snapshot of a server that also wrote the log, so each snapshot
  * records whether its server kept one.
  */
+import type { Disk } from "../../env/files/disk.ts";
 import { RdbFileReader } from "../../rdb/file.ts";
 import { LOGGED_AUX_FIELD } from "./rdb-file.ts";
 
 /** The aux fields that identify the snapshot's server lie within this many bytes. */
-export const HEAD_BYTES = 512;
+const HEAD_BYTES = 512;
 /**
  * Matches a snapshot from a ZeroHop release before 0.7.0, which lacks LOGGED_AUX_FIELD. Those
  * releases claim a Redis version that does not match their RDB version.
@@ -21,7 +22,9 @@ export type Origin = {
   readonly begunMs: number;
 };
 
-export function originOf(head: Uint8Array): Origin {
+/** A file that cannot be read has an unknown origin. */
+export function originOf(disk: Disk, path: string): Origin {
+  const head = disk.readEnd(path, "head", HEAD_BYTES);
   const file = new RdbFileReader();
   const fields = new Map<string, string>();
   file.open(head, new DataView(head.buffer), 0, head.length);

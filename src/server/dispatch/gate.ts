@@ -31,6 +31,8 @@ export const SYNC_REPLICAS = 8192;
 export const CLOSING = 16384;
 /** Buffers of this thread's clients crowd the container: see `session/memory-pressure.ts`. */
 export const BUFFERS_SHORT = 32768;
+/** An embedded store cannot write its folder. */
+export const UNWRITABLE = 65536;
 const DISK: number = SNAPSHOT_FAILS | LOG_FAILS;
 
 export const NO_REPLICAS_ERROR = "NOREPLICAS Not enough good replicas to write.";
@@ -77,6 +79,7 @@ export class Gate {
       return this.errors.get(reasons & SNAPSHOT_FAILS ? SNAPSHOT_FAILS : LOG_FAILS)!;
     }
     if (isWrite && (reasons & CLOSING) !== 0) return this.errors.get(CLOSING)!;
+    if (isWrite && (reasons & UNWRITABLE) !== 0) return this.errors.get(UNWRITABLE)!;
     if (isWrite && (reasons & NO_REPLICAS) !== 0 && this.lacksReplicas()) return NO_REPLICAS_ERROR;
     if (isWrite && (reasons & READONLY) !== 0) return READONLY_ERROR;
     if ((reasons & STALE) !== 0 && (flagBits & FLAG_STALE) === 0) return STALE_ERROR;

@@ -8,7 +8,7 @@ import { slotsIn } from "../../../base/slot-ranges.ts";
 import { NO_ID, type ReplicationView } from "../../../commands/core/hosts/replication.ts";
 import type { FileClaim, SettingsHost } from "../../../commands/core/hosts/server.ts";
 import type { Change, Config } from "../../../config/config.ts";
-import { concernsFiles } from "../../../config/keeping.ts";
+import { concernsFiles, type KeptFile } from "../../../config/keeping.ts";
 import { applyOomScore } from "../../../config/oom-score.ts";
 import { readThresholds } from "../../../config/thresholds.ts";
 import { adoptTls, readTls } from "../../../config/tls.ts";
@@ -33,7 +33,7 @@ import {
   STALE,
   SYNC_REPLICAS,
 } from "../../dispatch/gate.ts";
-import { FileLocks } from "../../file-locks.ts";
+import { type BriefLock, FileLocks, NO_LOCK } from "../../file-locks.ts";
 import type { Hosting } from "../../hosting.ts";
 import type { SessionRegistry } from "../../session/registry.ts";
 import type { Housekeeping } from "../housekeeping/housekeeping.ts";
@@ -362,12 +362,18 @@ export class ThreadSettings implements SettingsHost {
     this.parts.context.controlLog.publish(entry);
   }
 
+  private get fileLocks(): FileLocks | null | undefined {
+    const { context, host } = this.parts;
+    return host.moveMainLocks ? new FileLocks("server", context.status.runId) : host.fileLocks;
+  }
+
+  lockFiles(files: readonly KeptFile[]): BriefLock {
+    return this.fileLocks?.lockBriefly(this.parts.context.config, files) ?? NO_LOCK;
+  }
+
   claimFiles(changes: readonly Change[]): FileClaim | string | null {
     const { context, host } = this.parts;
-    const locks = host.moveMainLocks
-      ? new FileLocks("server", context.status.runId)
-      : host.fileLocks;
-    const claim = locks?.claim(context.config, changes) ?? null;
+    const claim = this.fileLocks?.claim(context.config, changes) ?? null;
     if (claim === null || typeof claim === "string") return claim;
     for (const warning of claim.warnings) context.log("warning", warning);
     return {
@@ -389,6 +395,8 @@ export class ThreadSettings implements SettingsHost {
       files.set("log_restarts", 1);
       replicationStatus.set("log_synced", -1);
     }
+    if (changes.some(({ name }) => name === "dir" || name === "dbfilename"))
+      files.set("snapshot_moved", 1);
     const isOfTls = changes.some(({ name }) => name.startsWith("tls-"));
     const tls = isOfTls ? readTls(this.parts.context.config, changes) : undefined;
     this.publish({ kind: "config", changes, tls });

@@ -1,0 +1,84 @@
+/**
+ * A backup in place of the snapshot looks like the older snapshot of a crashed run, which a start
+ * from the log may ignore. To tell them apart, a note beside the manifest describes the snapshot
+ * whose writes the log has: `<time in ms> <checksum in hex> <dbfilename>`, or `0  <dbfilename>`.
+ *
+ * A new note is first written to a draft, which is named after the checksum and counts as well. So
+ * the snapshot is described wherever a crash interrupts its replacement.
+ */
+import { toHex } from "../../base/bytes.ts";
+import type { Config } from "../../config/config.ts";
+import type { Disk, Done } from "../../env/files/disk.ts";
+import { writeFile } from "../../env/files/save-file.ts";
+import { logPlace } from "../aof/manifest.ts";
+import { originOf } from "../snapshot/snapshot-origin.ts";
+
+const CHECKSUM_BYTES = 8;
+
+export type Note = { readonly text: string; readonly draft: string };
+
+/** The note for a file that is, or will be, the snapshot. */
+export function noteFor(
+  disk: Disk,
+  config: Config,
+  path: string = logPlace(config).snapshot,
+): Note {
+  const tail = disk.readEnd(path, "tail", CHECKSUM_BYTES);
+  const checksum = toHex(tail, 0, tail.length);
+  return {
+    text: `${originOf(disk, path).begunMs} ${checksum} ${config.text("dbfilename")}`,
+    draft: `${logPlace(config).note}.${checksum}.new`,
+  };
+}
+
+function holds(disk: Disk, path: string, { text }: Note): boolean {
+  const read = disk.readText(path);
+  return read.ok && read.file === text;
+}
+
+/** Null if there is no note about a snapshot of this name. */
+export function isDescribed(disk: Disk, config: Config): boolean | null {
+  const [note, path] = [noteFor(disk, config), logPlace(config).note];
+  if (holds(disk, path, note) || holds(disk, note.draft, note)) return true;
+  const read = disk.readText(path);
+  const [, name] = /^\d+ [0-9a-f]* (.*)$/s.exec(read.ok ? read.file : "") ?? [];
+  return name === config.text("dbfilename") ? false : null;
+}
+
+/** Runs `replace` between the draft and the note. Its error is the only one that counts. */
+export function withNote(
+  disk: Disk,
+  config: Config,
+  note: Note,
+  replace: (replaced: Done) => void,
+  done: Done,
+): void {
+  const path = logPlace(config).note;
+  const drafted: Done = (failure) =>
+    replace((error) => {
+      // The snapshot may be the old one, or another thread may have replaced it again.
+      const isInPlace = noteFor(disk, config).text === note.text;
+      if (isInPlace && failure === null) disk.rename(note.draft, path, () => done(error));
+      else {
+        disk.remove(note.draft);
+        // An outdated note would make the next start doubt a sound snapshot.
+        if (isInPlace) disk.remove(path);
+        done(error);
+      }
+    });
+  if (config.text("dbfilename") === "" || holds(disk, path, note)) replace(done);
+  else if (holds(disk, note.draft, note)) drafted(null);
+  else writeFile(disk, note.draft, note.text, drafted);
+}
+
+/** Call once the log has all writes of the snapshot. Blocks, given a disk that does. */
+export function noteSnapshot(disk: Disk, config: Config, note: Note = noteFor(disk, config)): void {
+  const replace = (replaced: Done): void => replaced(null);
+  withNote(disk, config, note, replace, () => {});
+}
+
+export function removeDrafts(disk: Disk, config: Config): void {
+  const { folder, note } = logPlace(config);
+  for (const name of disk.list(folder) ?? [])
+    if (`${folder}/${name}`.startsWith(`${note}.`)) disk.remove(`${folder}/${name}`);
+}
