@@ -375,6 +375,8 @@ test("a member whose log is cut within its copy of a scope has no copy", (t) => 
 test("a power cut may tear the copy of a scope only before it is synced", () => {
   const cutPower = (holder: SimServer, tear: () => void): void => {
     holder.cutPower();
+    // A power cut may undo the deletion of the file that would repair the copy.
+    holder.disk.erase((path) => path.endsWith(".copy"));
     tear();
     // The power cut alone is to blame for the torn log.
     assert.equal(holder.mishaps.pop()?.kind, "cut log");

@@ -52,6 +52,7 @@ class Folder {
   private restored: Buffer = Buffer.alloc(0);
   /** Files that a start has ignored with a warning, and none has loaded since. */
   private ignored: Buffer[] = [];
+  private readonly reported: Buffer[] = [];
   private writes = 0;
 
   constructor(stage: Stage) {
@@ -126,7 +127,11 @@ class Folder {
     assert.ok(areEqual(keys, saved) || areEqual(keys, logged), "the data is that of neither file");
     if (events.includes("loaded from append only file") && isLogged)
       this.ignored = this.ignored.filter((bytes) => !before.log.some((part) => part.equals(bytes)));
-    if (!isRight) {
+    // One warning is enough for a snapshot that stays in `discarded`.
+    const wasReported =
+      isLogged && this.reported.some((bytes) => before.snapshot[0]?.equals(bytes));
+    if (events.includes("The snapshot is kept")) this.reported.push(...before.snapshot);
+    if (!isRight && !wasReported) {
       stage.count("warnings");
       assert.match(events, WARNING, `writes are ignored silently: [${[...keys]}]`);
       // Only what BGREWRITEAOF has left without a log may be passed over in such a folder.
@@ -225,15 +230,13 @@ class Folder {
     const snapshot = files.get(SNAPSHOT);
     const others = backups.filter(({ bytes }) => snapshot?.bytes.equals(bytes) !== true);
     if (snapshot !== undefined) backups.push(fileOf(snapshot.bytes, snapshot.modifiedMs));
-    const hasNote = files.has(`${LOG}appendonly.aof.snapshot`);
-    // Only a crash during the first base leaves a log without a note, which is judged by its times.
-    if (!hasNote && this.filesAt(LOG).length > 0) return;
     if (others.length > 0 && random.chance(0.25)) {
       const { bytes, modifiedMs } = random.pick(others);
       files.set(SNAPSHOT, fileOf(bytes, random.pick([modifiedMs, server.unixMs])));
       // The snapshot that the note describes is trusted, since the log has all its writes.
-      const note = files.get(`${LOG}appendonly.aof.snapshot`)?.bytes;
-      this.isRestored = note?.includes(bytes.subarray(-8).toString("hex")) !== true;
+      const checksum = bytes.subarray(-8).toString("hex");
+      const notes = this.filesAt(`${LOG}appendonly.aof.snapshot`);
+      this.isRestored = !notes.some(([, note]) => note.bytes.includes(checksum));
       [this.ledger, this.restored] = [this.readAlone(SNAPSHOT), bytes];
       stage.note("=== a backup is restored");
       stage.count("restores");

@@ -63,7 +63,7 @@ test("planted: a reply that does not wait for the file", async (t) => {
   await assertFound(t, "journal", 2, /is lost/);
 });
 
-for (const [world, seed] of Object.entries({ "cluster-storm": 26, "quorum-storm": 7 })) {
+for (const [world, seed] of Object.entries({ "cluster-storm": 22, "quorum-storm": 27 })) {
   test(`planted: a loader that empties the incremental AOF, in ${world}`, async (t) => {
     const { load } = AppendOnly.prototype;
     plant(t, AppendOnly.prototype, "load", function (this: AppendOnly, done: Done) {
@@ -154,7 +154,7 @@ test("planted: a flush that ends the snapshot under way", async (t) => {
   t.mock.method(KeptValues.prototype, "keepAll", function (this: KeptValues) {
     this.abandon(SNAPSHOT_NO_MEMORY);
   });
-  await assertFound(t, "replication", 4, /snapshot|without a link/);
+  await assertFound(t, "replication", 5, /snapshot|without a link/);
 });
 
 test("planted: a write command whose keys count as read", async (t) => {
@@ -189,7 +189,7 @@ test("planted: a copy that counts before it is in the files", async (t) => {
   t.mock.getter(Journal.prototype, "filedOffset", function (this: Journal) {
     return this.log.end;
   });
-  await assertFound(t, "sync-slow-bases", 8, /is lost/);
+  await assertFound(t, "sync-slow-bases", 1, /is lost/);
 });
 
 test("planted: a commit that does not check the lease", async (t) => {
@@ -256,7 +256,7 @@ test("planted: a stop that bars copies which lack no write", async (t) => {
     generation,
     offset: 2 ** 40,
   }));
-  await assertFound(t, "cluster-stops", 20, /nobody serves/);
+  await assertFound(t, "cluster-stops", 11, /nobody serves/);
 });
 
 test("planted: a vote that is sent before it is saved", async (t) => {

@@ -245,7 +245,9 @@ describe("files", () => {
     assert.match(await plain(folder), /only appendonlydir has\. To load them, turn appendonly on/);
     await assert.rejects(folder.ensure({ appendonly: false }), DIFFERS);
     const unlogged = new Folder(t);
-    await fill(unlogged, { appendonly: false });
+    const store = built.open({ dir: unlogged.dir, appendonly: false });
+    store.set("k", "another");
+    await store.close();
     fs.copyFileSync(path.join(unlogged.dir, "dump.rdb"), snapshot);
     assert.match(await plain(folder), /only appendonlydir has\. Copy the folder first/);
   });

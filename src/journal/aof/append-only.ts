@@ -16,7 +16,7 @@ import { setEndAside } from "../kept-files.ts";
 import { FileFeed } from "../load/file-feed.ts";
 import type { Journal } from "../log/journal.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
-import { noteFor, noteSnapshot } from "../opening/snapshot-note.ts";
+import { draftForBase, noteFor, noteForBase, noteSnapshot } from "../opening/snapshot-note.ts";
 import { clearWayFor } from "../opening/unread-log.ts";
 import { NOTES_AUX_FIELD, NoteReader } from "../position-notes.ts";
 import { LogApplier } from "../replay/apply.ts";
@@ -51,6 +51,17 @@ const SPARE_BYTES = 32 * 1024;
 const EARLIER_SYNC = "a sync failed before the restart";
 
 type Fallback = Pick<Turnover, "mayReplace" | "replace">;
+
+/** A base ends with a member's position notes, as of its point in time. */
+function notesAtMark(journal: Journal): NonNullable<SavePlan["findLastAuxFields"]> {
+  return (found) =>
+    journal.mark(() => {
+      const notes = journal.notes?.text;
+      found((to) => {
+        if (notes !== undefined) writeAuxField(to, NOTES_AUX_FIELD, notes);
+      });
+    });
+}
 
 export class AppendOnly {
   readonly files: LogFiles;
@@ -293,13 +304,14 @@ export class AppendOnly {
     const note = noteFor(lockedDisk, config);
     const base = this.files.nextBase();
     const end: Done = (error) => {
-      if (error === null) noteSnapshot(lockedDisk, config, note);
+      if (error === null) noteForBase(lockedDisk, config, base.name);
       lock.release();
       files.set("rewriting_since", 0);
       if (error === null) files.set("rewrites", files.get("rewrites") + 1);
       else log("warning", `Background AOF rewrite failed: ${error}`);
     };
     const done: Done = (error) => {
+      if (error === null) draftForBase(lockedDisk, config, base.name, note);
       if (error === null) this.files.rebase(base, null, end);
       else end(error);
     };
@@ -382,8 +394,10 @@ export class AppendOnly {
     const part = this.files.nextPart();
     const path = this.files.pathOf(base.name);
     const { stops } = this;
+    const isNew = !this.isComplete;
     const stopped = (): string | null => (stops === this.stops ? null : STOPPED);
     const end: Done = (error) => {
+      if (isNew && (stopped() ?? error) === null) this.noteNewLog(base);
       this.rewritten(journal, path, stopped() ?? error);
       this.files.removeUnnamed([base, part]);
       done(stopped() ?? error);
@@ -422,14 +436,10 @@ export class AppendOnly {
         else this.turnOver(journal, part, fallback, half);
       });
     };
-    const findLastAuxFields: SavePlan["findLastAuxFields"] = (found) =>
-      journal.mark(() => {
-        const notes = journal.notes?.text;
-        found((to) => {
-          if (notes !== undefined) writeAuxField(to, NOTES_AUX_FIELD, notes);
-        });
-      });
-    const saved: Done = (error) => (hasBegun ? half(error) : end(error));
+    const saved: Done = (error) => {
+      if (isNew && error === null) draftForBase(this.parts.lockedDisk, context.config, base.name);
+      (hasBegun ? half : end)(error);
+    };
     const isWanted = (): boolean =>
       !stopped() && !(context.isFrozen && !context.files.needsLogBase);
     saveSnapshot(this.parts, {
@@ -437,9 +447,16 @@ export class AppendOnly {
       isBase: true,
       isWanted,
       begun,
-      findLastAuxFields,
+      findLastAuxFields: notesAtMark(journal),
       done: saved,
     });
+  }
+
+  private noteNewLog({ name }: LogPart): void {
+    const { context, lockedDisk } = this.parts;
+    noteForBase(lockedDisk, context.config, name);
+    // The snapshot may have been replaced since the draft.
+    noteSnapshot(lockedDisk, context.config);
   }
 
   /** Sends everything after the current end of the log to a new part. */
@@ -478,9 +495,7 @@ export class AppendOnly {
       files.set("rewrite_failures", error === null ? 0 : files.get("rewrite_failures") + 1);
     if (error === null) {
       files.set("rewrites", files.get("rewrites") + 1);
-      const isNew = !this.isComplete;
       files.set("log_whole", 1);
-      if (isNew) noteSnapshot(this.parts.lockedDisk, context.config);
       if (this.owesBase && !journal.file?.isFailing) this.failed(null);
       this.advance("baseWritten");
       this.earlierBytes = disk.sizeOf(path) ?? 0;

@@ -4,7 +4,8 @@
  * whose writes the log has: `<time in ms> <checksum in hex> <dbfilename>`, or `0  <dbfilename>`.
  *
  * A new note is first written to a draft, which is named after the checksum and counts as well. So
- * the snapshot is described wherever a crash interrupts its replacement.
+ * the snapshot is described wherever a crash interrupts its replacement. The draft for a new log is
+ * named after its base, and overrides the old log's note once the manifest lists that base.
  */
 import { toHex } from "../../base/bytes.ts";
 import type { Config } from "../../config/config.ts";
@@ -17,6 +18,10 @@ const CHECKSUM_BYTES = 8;
 
 export type Note = { readonly text: string; readonly draft: string };
 
+function draftOf(config: Config, name: string): string {
+  return `${logPlace(config).note}.${name}.new`;
+}
+
 /** The note for a file that is, or will be, the snapshot. */
 export function noteFor(
   disk: Disk,
@@ -27,7 +32,7 @@ export function noteFor(
   const checksum = toHex(tail, 0, tail.length);
   return {
     text: `${originOf(disk, path).begunMs} ${checksum} ${config.text("dbfilename")}`,
-    draft: `${logPlace(config).note}.${checksum}.new`,
+    draft: draftOf(config, checksum),
   };
 }
 
@@ -37,8 +42,9 @@ function holds(disk: Disk, path: string, { text }: Note): boolean {
 }
 
 /** Null if there is no note about a snapshot of this name. */
-export function isDescribed(disk: Disk, config: Config): boolean | null {
-  const [note, path] = [noteFor(disk, config), logPlace(config).note];
+export function isDescribed(disk: Disk, config: Config, base: string): boolean | null {
+  const note = noteFor(disk, config);
+  const path = disk.sizeOf(draftOf(config, base)) ? draftOf(config, base) : logPlace(config).note;
   if (holds(disk, path, note) || holds(disk, note.draft, note)) return true;
   const read = disk.readText(path);
   const [, name] = /^\d+ [0-9a-f]* (.*)$/s.exec(read.ok ? read.file : "") ?? [];
@@ -72,9 +78,24 @@ export function withNote(
 }
 
 /** Call once the log has all writes of the snapshot. Blocks, given a disk that does. */
-export function noteSnapshot(disk: Disk, config: Config, note: Note = noteFor(disk, config)): void {
+export function noteSnapshot(disk: Disk, config: Config): void {
   const replace = (replaced: Done): void => replaced(null);
-  withNote(disk, config, note, replace, () => {});
+  withNote(disk, config, noteFor(disk, config), replace, () => {});
+}
+
+/** Call before the manifest lists the first base of a log, with a disk that blocks. */
+export function draftForBase(
+  disk: Disk,
+  config: Config,
+  base: string,
+  note: Note = noteFor(disk, config),
+): void {
+  writeFile(disk, draftOf(config, base), note.text, () => {});
+}
+
+/** Call once the manifest lists that base. */
+export function noteForBase(disk: Disk, config: Config, base: string): void {
+  disk.rename(draftOf(config, base), logPlace(config).note, () => {});
 }
 
 export function removeDrafts(disk: Disk, config: Config): void {

@@ -111,7 +111,7 @@ function judgeSnapshot(
   files: LogFiles,
   isBase: boolean,
 ): Pick<Survey, "snapshot" | "mayEqualBase"> {
-  const described = isDescribed(disk, config);
+  const described = isDescribed(disk, config, files.parts[0]!.name);
   if (described !== null)
     return { snapshot: described ? "covered" : "doubtful", mayEqualBase: false };
   const path = logPlace(config).snapshot;

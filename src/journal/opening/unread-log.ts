@@ -11,7 +11,6 @@ import { logPlace } from "../aof/manifest.ts";
 import { FOLDER } from "../kept-files.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { keyOf } from "../position-notes.ts";
-import { noteFor, noteSnapshot } from "./snapshot-note.ts";
 
 export const IGNORED = -1;
 
@@ -69,16 +68,13 @@ function linkLog(parts: JournalDeps): boolean {
   let error = disk.makeFolder(aside);
   for (const file of filesOfLog(parts, folder))
     error ??= disk.link(`${folder}/${file}`, `${aside}/${file}`);
-  if (error !== null) return false;
-  // The note must vouch for no snapshot, since it is about to stand beside another log.
-  noteSnapshot(disk, context.config, noteFor(disk, context.config, ""));
-  context.log("warning", `${folder} was not loaded, and is kept as ${aside}`);
-  return true;
+  if (error === null) context.log("warning", `${folder} was not loaded, and is kept as ${aside}`);
+  return error === null;
 }
 
 /**
- * Moves the log to `discarded`, where an equal log replaces the last such one. It goes file by file,
- * since logs may share their folder, and an overlay cannot rename one.
+ * Moves the log to `discarded`, where an equal log replaces the last such one. It goes file by
+ * file, since logs may share their folder, and an overlay cannot rename one.
  */
 export function putLogAway(parts: JournalDeps, isEqual: boolean): string | null {
   const { context, lockedDisk: disk } = parts;
