@@ -58,6 +58,8 @@ export type GroupNote = {
   readonly next?: { readonly generation: number; readonly offset: number };
 };
 
+type KeyedNote = readonly [key: string, note: GroupNote | null];
+
 type Journal = {
   readonly log: { readonly end: number };
   readonly file: { note(text: string): void } | null;
@@ -246,6 +248,8 @@ export class PositionNotes {
   private source: Source | null;
   private generation: Generation | null;
   private isUnpublished = false;
+  /** Null outside `gather`. */
+  private gathered: KeyedNote[] | null = null;
 
   /**
    * `publish` receives `position` on each change. If only an election group's offset changed, the
@@ -290,14 +294,32 @@ export class PositionNotes {
   }
 
   noteGroup(key: string, note: GroupNote | null): void {
-    const { journal } = this;
+    if (this.gathered === null) this.noteGroups([[key, note]]);
+    else this.gathered.push([key, note]);
+  }
+
+  /** The notes on groups that `run` makes reach the file in one write. It must change no keys. */
+  gather(run: () => void): void {
+    const notes: KeyedNote[] = [];
+    this.gathered = notes;
+    run();
+    this.gathered = null;
+    this.noteGroups(notes);
+  }
+
+  private noteGroups(notes: readonly KeyedNote[]): void {
+    const { groups, journal } = this;
     journal.mark(() => {
-      const before = this.groups.get(key);
-      if (note === null) this.groups.delete(key);
-      else this.groups.set(key, note);
-      journal.file?.note(groupLine(key, note));
-      const hasOffsets = typeof before?.extent === "number" && typeof note?.extent === "number";
-      if (!hasOffsets || before.generation !== note.generation) this.publish(this.position);
+      let isUrgent = false;
+      for (const [key, note] of notes) {
+        const before = groups.get(key);
+        if (note === null) groups.delete(key);
+        else groups.set(key, note);
+        const hasOffsets = typeof before?.extent === "number" && typeof note?.extent === "number";
+        isUrgent ||= !hasOffsets || before.generation !== note.generation;
+      }
+      journal.file?.note(notes.map(([key, note]) => groupLine(key, note)).join(""));
+      if (isUrgent) this.publish(this.position);
       else this.isUnpublished = true;
     });
   }

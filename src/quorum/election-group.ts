@@ -157,7 +157,10 @@ export class ElectionGroup implements ElectionHost {
     this.lineage = new Lineage(
       {
         others: parts.settings.others,
-        role: () => ({ ...this.data.contents, leads: this.stage !== "closed" }),
+        role: () => {
+          const { hasCopy, hasKeys } = this.data.contents;
+          return { hasCopy, hasKeys, leads: this.stage !== "closed" };
+        },
         newId: parts.newId,
         isLinked: (id) => parts.links.isLinked(id),
         send: (to, claim, staysOut) => {
@@ -235,8 +238,9 @@ export class ElectionGroup implements ElectionHost {
     const { epoch } = election;
     const { fallback } = assignment;
     const isOpen = stage === "open" && target === "" && !this.isStandIn;
-    const flags = { isOpen, isFenced: this.fence.isUp, isUnfollowed: !this.wantsCopyOf(owner) };
-    return { owner, writer, fallback, epoch, state, target, ...flags };
+    const isFenced = this.fence.isUp;
+    const isUnfollowed = !this.wantsCopyOf(owner);
+    return { owner, writer, fallback, epoch, state, target, isOpen, isFenced, isUnfollowed };
   }
 
   /** Why this member does not count as a copy of the group's data, or null. */

@@ -79,7 +79,9 @@ export class Lineage {
   }
 
   private get claim(): LineageClaim {
-    return { ...(this.proposed ?? this.saved), ...this.host.role() };
+    const { id, spread } = this.proposed ?? this.saved;
+    const { hasCopy, hasKeys, leads } = this.host.role();
+    return { id, spread, hasCopy, hasKeys, leads };
   }
 
   /** The ID for outsiders. All inherited lineages share theirs, so the members tell them apart. */

@@ -23,7 +23,7 @@ import { WritePauses } from "../replication/write-pauses.ts";
 import type { ClusterThreads } from "../server/threads/control/cluster-rpc.ts";
 import { CommitLease } from "../topology/commit-lease.ts";
 import type { ElectionEvent } from "../topology/election-event.ts";
-import { type ElectionStatus, PRIMARY_GROUP } from "../topology/group-map.ts";
+import { type ElectionStatus, type GroupRow, PRIMARY_GROUP } from "../topology/group-map.ts";
 import { LEASE_DOUBLES } from "../topology/lease.ts";
 import type { Service } from "../topology/service.ts";
 import { Assignment, contradiction, type SavedMove } from "./assignment.ts";
@@ -88,6 +88,12 @@ export function readQuorumFiles(config: Config, disk: Disk): QuorumFiles | strin
   return problem ?? { votes, moves };
 }
 
+function isSame(row: GroupRow, other: GroupRow | undefined): boolean {
+  let name: keyof GroupRow;
+  for (name in row) if (row[name] !== other?.[name]) return false;
+  return true;
+}
+
 function warningsOf({ members, groups }: Roster, secret: string, syncReplicas: number): string[] {
   const warnings: string[] = [];
   if (syncReplicas === members.length - 1 && syncReplicas > 0) {
@@ -123,7 +129,7 @@ export class QuorumMember {
   private readonly commitLease: CommitLease;
   private readonly stopTicks: () => void;
   /** The state last sent to the threads, for each group. */
-  private readonly shown: string[] = [];
+  private shown: readonly GroupRow[] = [];
   private shownElection = "";
   /** During a batch, the groups that look at their data; else null. */
   private looks: Look[] | null = null;
@@ -447,14 +453,14 @@ export class QuorumMember {
   /** If this group or, outside a batch, the election has changed, publishes all to the threads. */
   private show(group: number): void {
     const { leases, groups } = this;
-    const isSameRow = JSON.stringify(groups[group]!.row) === this.shown[group];
+    const isSameRow = isSame(groups[group]!.row, this.shown[group]);
     if (this.isStopped || (isSameRow && this.looks !== null)) return;
     const election = this.electionStatus();
     const electionText = JSON.stringify(election);
     if (isSameRow && electionText === this.shownElection) return;
     const rows = groups.map(({ row }) => row);
     this.shownElection = electionText;
-    for (const [index, row] of rows.entries()) this.shown[index] = JSON.stringify(row);
+    this.shown = rows;
     for (const [index, row] of rows.entries()) this.scopeClients[index]?.hold(row);
     this.parts.threads.publish({ kind: "groups", view: { rows, election, leases } });
     this.announce();

@@ -40,9 +40,13 @@ const FIELDS: Fields = {
   EARLIER: { parts: "text", asks: "flag" },
 };
 
+const FIELD_LISTS: ReadonlyMap<string, readonly (readonly [string, Kind])[]> = new Map(
+  Object.entries(FIELDS).map(([verb, fields]) => [verb, Object.entries<Kind>(fields)]),
+);
+
 export function messageWords(group: number, message: GroupMessage): string[] {
   const words = [message.verb, String(group)];
-  for (const [name, kind] of Object.entries<Kind>(FIELDS[message.verb])) {
+  for (const [name, kind] of FIELD_LISTS.get(message.verb)!) {
     const value = (message as Record<string, unknown>)[name];
     if (kind === "position") {
       const rank = value as Rank;
@@ -57,8 +61,9 @@ export function messageWords(group: number, message: GroupMessage): string[] {
 export function parseMessage(
   words: readonly string[],
 ): { group: number; message: GroupMessage } | null {
-  const verb = words[0] as GroupMessage["verb"];
-  if (!Object.hasOwn(FIELDS, verb)) return null;
+  const verb = words[0]!;
+  const fields = FIELD_LISTS.get(verb);
+  if (fields === undefined) return null;
   let at = 1;
   let isValid = true;
   const number = (): number => {
@@ -68,7 +73,7 @@ export function parseMessage(
   };
   const group = number();
   const message: Record<string, unknown> = { verb };
-  for (const [name, kind] of Object.entries<Kind>(FIELDS[verb])) {
+  for (const [name, kind] of fields) {
     if (kind === "position") message[name] = { generation: number(), offset: number() };
     else if (kind === "text") message[name] = words[at++];
     else if (kind !== "option") message[name] = kind === "flag" ? number() !== 0 : number();

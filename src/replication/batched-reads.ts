@@ -8,6 +8,7 @@
  */
 
 const BATCH_MS = 4;
+export const BATCH_BYTES: number = 65536;
 /** Reads are batched only above this rate, which is about 5,000 short writes a second. */
 const DENSE_BYTES_PER_MS = 300;
 /** A read this large is already a batch, and more data may follow. */

@@ -12,6 +12,7 @@ export const DRAIN: Topic<number, null> = { name: "drain" };
 
 export type DrainHost = {
   readonly primary: Primary;
+  readonly copies: { askAll(): void };
   readonly abortedShutdowns: number;
   findOffset(found: (offset: number) => void): void;
 };
@@ -39,6 +40,7 @@ export function drain(
   progress.when(isOver, waitMs, () => parts.soon(() => done(offset)));
   host.findOffset((end) => {
     offset = end;
+    host.copies.askAll();
     if (isOver()) progress.pollSoon();
     else if (!primary.isLeaving) primary.askAll();
   });

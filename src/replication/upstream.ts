@@ -7,13 +7,13 @@ import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { Link, LinkHandler } from "../env/env.ts";
 import type { OutputFile } from "../env/files/disk.ts";
 import { requestBytes } from "../protocol/request.ts";
+import { BATCH_BYTES } from "./batched-reads.ts";
 import { type Agreement, Handshake, type Introduction } from "./handshake.ts";
 import { SnapshotReceiver } from "./snapshot-receiver.ts";
 
 const LF = 10;
 /** The longest line is a member's report, with the addresses of all members. */
 const LINE_MOST = 16384;
-const BATCH_BYTES = 65536;
 const NEWLINE: Uint8Array = latin1Bytes("\n");
 
 export type UpstreamHost = {

@@ -95,7 +95,7 @@ export class SharedCommitLease {
   }
 }
 
-type Held = LeaseEnd & { readonly admission: LeaseEnd; lapseSeenMs: number | null };
+type Held = { readonly end: LeaseEnd; readonly admission: LeaseEnd; lapseSeenMs: number | null };
 
 /**
  * The main thread's side. Each lease is named by its holder: an election group, or a cluster node.
@@ -119,7 +119,7 @@ export class CommitLease {
 
   holds(holder: object): boolean {
     const held = this.leases.get(holder);
-    return held !== undefined && !hasEnded(held, this.clock);
+    return held !== undefined && !hasEnded(held.end, this.clock);
   }
 
   /**
@@ -128,7 +128,9 @@ export class CommitLease {
    */
   renew(holder: object, end: LeaseEnd, admission: LeaseEnd = end): void {
     if (hasEnded(admission, this.clock)) return;
-    this.leases.set(holder, { ...end, admission, lapseSeenMs: null });
+    const held = this.leases.get(holder);
+    if (held?.end === end && held.admission === admission) return;
+    this.leases.set(holder, { end, admission, lapseSeenMs: null });
     this.show();
   }
 
@@ -174,9 +176,9 @@ export class CommitLease {
   private show(): void {
     let monotonicMs = Number.POSITIVE_INFINITY;
     let unixMs = Number.POSITIVE_INFINITY;
-    for (const held of this.leases.values()) {
-      monotonicMs = Math.min(monotonicMs, held.monotonicMs);
-      unixMs = Math.min(unixMs, held.unixMs);
+    for (const { end } of this.leases.values()) {
+      monotonicMs = Math.min(monotonicMs, end.monotonicMs);
+      unixMs = Math.min(unixMs, end.unixMs);
     }
     this.shared.setEnd(this.leases.size === 0 ? NO_LEASE : { monotonicMs, unixMs });
   }

@@ -106,7 +106,7 @@ export class FrameQueue {
   }
 
   private pace(): void {
-    this.connection.link?.pause(this.waitingBytes > WAITING_BYTES_MAX);
+    this.connection.pace(this.waitingBytes > WAITING_BYTES_MAX);
   }
 
   private readonly turn = (): void => {

@@ -18,14 +18,12 @@ import {
   type Join,
   type Notice,
   parseChanges,
-  REPORT_MS,
   SCOPES_OPTION,
   type ScopeSubscription,
 } from "./scope-protocol.ts";
 import { groupSelection, Sieve } from "./sieve.ts";
 import { SourceConnection } from "./source-connection.ts";
 import type { Frame } from "./source-link.ts";
-import { throttle } from "./throttle.ts";
 
 /** A new group does not wait on a link that has been silent for this long. */
 const DOUBTFUL_MS: number = 2 * HEARTBEAT_MS;
@@ -67,7 +65,6 @@ export class OwnerStream implements ScopeCarrier {
   /** When the follower last spoke on this link. */
   private saidMs: number = NEVER;
   private readonly speakSoon: () => void;
-  private readonly speakInTime: () => void;
 
   constructor(parts: JournalDeps, endpoint: PrimaryEndpoint, host: OwnerStreamHost) {
     this.parts = parts;
@@ -76,6 +73,7 @@ export class OwnerStream implements ScopeCarrier {
     this.connection = new SourceConnection(parts, {
       name: `of ${endpoint.member}`,
       endpoint,
+      mayBatch: !parts.context.syncGuard.hasScopes,
       subscribe: () => this.subscribe(),
       frame: (frame) => this.queue.push(frame),
       read: () => {
@@ -92,7 +90,6 @@ export class OwnerStream implements ScopeCarrier {
       turned: () => this.turned(),
     });
     this.speakSoon = this.connection.socketDrain.deferring(() => this.speak());
-    this.speakInTime = throttle(parts, REPORT_MS, this.speakSoon);
   }
 
   get isUnused(): boolean {
@@ -209,7 +206,6 @@ export class OwnerStream implements ScopeCarrier {
       this.select(tickets);
       for (const one of this.active) one.admitted();
       this.connection.worked();
-      this.isAsked = true;
     } else {
       this.forget(ticket);
       if (kind === "STALE") scope?.copy();
@@ -240,7 +236,9 @@ export class OwnerStream implements ScopeCarrier {
       this.entering = this.entering.filter(({ hasEntered }) => !hasEntered);
     }
     if (changes.size === 0) return;
-    for (const scope of changes.keys()) scope.plan.advanced();
+    this.host.journal().notes!.gather(() => {
+      for (const scope of changes.keys()) scope.plan.advanced();
+    });
     for (const [scope, isFlushed] of changes) if (isFlushed) scope.replaced();
     changes.clear();
   }
@@ -249,12 +247,13 @@ export class OwnerStream implements ScopeCarrier {
     const { config, syncGuard } = this.parts.context;
     this.report();
     this.host.advanced();
-    if (!this.isAsked && !syncGuard.hasScopes) this.speakInTime();
-    // A short read shows that the socket is empty, except with TLS: see `SocketDrain`.
-    else if (this.connection.socketDrain.wasLastShort && !config.flag("tls-replication"))
-      this.acknowledge();
-    else this.speakSoon();
+    if (!this.isAsked && !syncGuard.hasScopes) return;
     this.isAsked = false;
+    this.connection.batches?.interrupt();
+    // A short read shows that the socket is empty, except with TLS: see `SocketDrain`.
+    const isEmpty = this.connection.socketDrain.wasLastShort && !config.flag("tls-replication");
+    if (isEmpty) this.acknowledge();
+    else this.speakSoon();
   }
 
   private speak(): void {

@@ -13,12 +13,13 @@ import {
   type Join,
   parseJoins,
   parseList,
-  REPORT_MS,
   type ScopeSubscription,
 } from "./scope-protocol.ts";
 import { type Changes, groupSelection, type Place, Sieve } from "./sieve.ts";
 import { throttle } from "./throttle.ts";
 
+/** Under load, a frame without commands is sent this often, unless something waits for it. */
+const REPORT_MS = 10;
 const NEVER: number = Number.POSITIVE_INFINITY;
 
 export type ScopeFeedHost = {
@@ -161,6 +162,7 @@ export class ScopeFeed extends Feed {
     if (sieve !== null && from.offset < sieve.offset) mark("a stream goes back for a group");
     this.keepLogFrom(from.offset);
     this.state = "streaming";
+    this.askAt = this.journal.log.end;
     this.select(from);
     this.sendMore();
   }

@@ -12,7 +12,8 @@
  *
  *   +SCOPES <tickets>         the next frames have the changes of these groups
  *   +AT ... [!]<groups>       as in filter.ts, with the groups that change; "!" after a FLUSHALL
- *   +ASK                      acknowledge now. Otherwise the follower may wait `REPORT_MS`.
+ *   +ASK                      acknowledge now. Otherwise the follower does so once a second, or
+ *                             with `min-sync-replicas` after each frame.
  *   +CURRENT <ticket>         with `min-sync-replicas`: the frames so far hold every write from
  *                             before this join
  *   +STALE <ticket>           the group is out, and needs a copy
@@ -25,8 +26,6 @@ import { isPosition, type Position } from "./filter.ts";
 import type { Changes } from "./sieve.ts";
 
 export const SCOPES_OPTION = "zerohop-scopes";
-/** Under load, a position that nobody waits for is reported this often, in either direction. */
-export const REPORT_MS = 10;
 
 export type ScopeSubscription = {
   readonly member: string;

@@ -4,6 +4,7 @@ import type { JournalDeps } from "../../journal/log/journal-deps.ts";
 import { LOADING } from "../../server/dispatch/gate.ts";
 import { PeerDialer } from "../../topology/peer-dialer.ts";
 import { Backoff } from "../backoff.ts";
+import { BatchedReads } from "../batched-reads.ts";
 import { loginWords } from "../handshake.ts";
 import { isOtherHistory, NOT_ELECTED, type PrimaryEndpoint } from "../primary-endpoint.ts";
 import { SocketDrain } from "../socket-drain.ts";
@@ -12,6 +13,8 @@ import { type Frame, SourceLink } from "./source-link.ts";
 export type ConnectionHost = {
   readonly name: string;
   readonly endpoint: PrimaryEndpoint;
+  /** Nothing waits for these frames unless the source asks, so reads may be batched. */
+  readonly mayBatch?: boolean;
   /** Called for each attempt to connect. Returns what to ask for. */
   subscribe(): object;
   frame(frame: Frame): void;
@@ -24,19 +27,22 @@ export class SourceConnection {
   link: SourceLink | null = null;
   /** Why the last connection ended; "" after `worked`. */
   problem = "";
+  /** Null if the link is not polled. */
+  batches: BatchedReads | null = null;
   readonly backoff: Backoff;
   readonly socketDrain: SocketDrain;
   private readonly parts: JournalDeps;
   private readonly host: ConnectionHost;
   private readonly dialer: PeerDialer;
   private stopConnecting: (() => void) | null = null;
+  private isFull = false;
   private heardMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(parts: JournalDeps, host: ConnectionHost) {
     this.parts = parts;
     this.host = host;
     this.backoff = new Backoff(parts.context.config);
-    this.socketDrain = new SocketDrain(parts);
+    this.socketDrain = new SocketDrain(parts, () => this.batches?.restart());
     this.dialer = new PeerDialer(parts);
   }
 
@@ -55,13 +61,23 @@ export class SourceConnection {
 
   /** With `isBusy`, frames are still waiting to be applied, so a new link must wait too. */
   tick(isBusy: boolean): void {
-    const isLoading = (this.parts.context.gate.reasons & LOADING) !== 0;
+    const { gate, stats } = this.parts.context;
+    const isLoading = (gate.reasons & LOADING) !== 0;
+    this.batches?.tick(this.nowMs, stats.sum("reads_processed"));
     if (isBusy) this.heardMs = this.nowMs;
     else if (this.link === null && this.stopConnecting === null) {
       if (this.silenceMs >= this.backoff.waitMs && !isLoading) this.connect();
     } else if (this.isSilent) {
       this.whenRead(() => this.isSilent && this.lost("the source is silent"));
     }
+  }
+
+  /** Reading pauses while the follower's queue is full. */
+  pace(isFull: boolean): void {
+    if (isFull === this.isFull) return;
+    this.isFull = isFull;
+    this.batches?.interrupt();
+    this.link?.pause(isFull);
   }
 
   /** Calls back once the socket has been read; at once if there is none. */
@@ -92,11 +108,15 @@ export class SourceConnection {
         heard: (bytes) => {
           this.heardMs = this.nowMs;
           this.socketDrain.received(bytes);
+          if (!this.isFull) this.batches?.received(bytes);
         },
         frame: (frame) => this.received(frame),
         read: () => host.read(),
         lost: (reason) => this.lost(reason),
       });
+      // Direct calls to an embedded store are not counted as requests, which end the batching.
+      if (host.mayBatch && link.readNow !== undefined && !this.parts.hosting.hasDirectCalls)
+        this.batches = new BatchedReads(this.link, this.parts.after);
       return this.link;
     });
   }
@@ -126,6 +146,8 @@ export class SourceConnection {
     this.stopConnecting = null;
     this.link?.close();
     this.link = null;
+    this.batches = null;
+    this.isFull = false;
   }
 
   lost(reason: string): void {

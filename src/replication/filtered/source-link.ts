@@ -3,12 +3,14 @@ import { latin1 } from "../../base/bytes.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
 import { REPLY_BYTES_MAX } from "../../limits.ts";
 import { requestBytes } from "../../protocol/request.ts";
+import { BATCH_BYTES } from "../batched-reads.ts";
 import type { Position } from "./filter.ts";
 import { type Notice, parseNotice } from "./scope-protocol.ts";
 
 const LF = 10;
 /** Room for the tickets of all scopes. */
 const LINE_BYTES_MAX = 2048;
+const SLAB_BYTES = 1 << 14;
 const NO_BYTES: Uint8Array = new Uint8Array(0);
 /** The buffer of a larger frame is used once. */
 const REUSED_BYTES_MAX = 1 << 18;
@@ -36,6 +38,10 @@ export class SourceLink implements LinkHandler {
   private line = "";
   private frame: Frame | null = null;
   private filled = 0;
+  private batch: Uint8Array | null = null;
+  /** The buffer that short frames share. */
+  private slab: Uint8Array = NO_BYTES;
+  private slabUsed = 0;
   /** The buffers of parts that have run. New ones for a whole copy would keep V8 collecting. */
   private readonly spares: ArrayBufferLike[] = [];
   private state: "handshake" | "reading" | "paused" | "closed" = "handshake";
@@ -67,6 +73,13 @@ export class SourceLink implements LinkHandler {
     this.state = isOn ? "paused" : "reading";
     if (isOn) this.link.pause();
     else this.link.resume();
+  }
+
+  readNow(): boolean {
+    this.batch ??= new Uint8Array(BATCH_BYTES);
+    const length = this.isOpen ? this.link.readNow!(this.batch) : 0;
+    if (length > 0) this.onData(this.batch, length);
+    return length > 0;
   }
 
   /** Takes back a frame that has run. Its bytes may change from now on. */
@@ -104,9 +117,33 @@ export class SourceLink implements LinkHandler {
       return taken;
     }
     if (this.state === "handshake") this.state = "reading";
-    this.frame = frameOf(line, this.spares);
+    this.frame = this.frameOf(line);
     if (this.frame === null && line !== "") this.fail(`the source answers ${line}`);
     return taken;
+  }
+
+  private frameOf(line: string): Frame | null {
+    const [, bytes, id, offset, database, changes = "", partBytes, keys] =
+      /^\+(?:AT (\d+) (\w+) (\d+) (\d+)(?: (\S+))?|PART (\d+) (\d+))$/.exec(line) ?? [];
+    const length = Number(bytes ?? partBytes ?? 0);
+    if (length > REPLY_BYTES_MAX) return null;
+    if (id !== undefined) {
+      const position = { id, offset: Number(offset), database: Number(database) };
+      return { kind: "at", commands: this.cut(length), position, changes };
+    }
+    if (keys !== undefined)
+      return { kind: "part", commands: bufferFor(length, this.spares.pop()), keys: Number(keys) };
+    const notice = line === "+COPY" ? ({ kind: "copy" } as const) : parseNotice(line);
+    return notice && { ...notice, commands: NO_BYTES };
+  }
+
+  /** An allocation for each short frame would cost more than its commands. */
+  private cut(bytes: number): Uint8Array {
+    if (bytes > SLAB_BYTES / 8) return new Uint8Array(bytes);
+    if (bytes > this.slab.length - this.slabUsed)
+      [this.slab, this.slabUsed] = [new Uint8Array(SLAB_BYTES), 0];
+    this.slabUsed += bytes;
+    return new Uint8Array(this.slab.buffer, this.slabUsed - bytes, bytes);
   }
 
   private fail(reason: string): void {
@@ -133,19 +170,4 @@ export class SourceLink implements LinkHandler {
 function bufferFor(bytes: number, spare: ArrayBufferLike | undefined): Uint8Array {
   const fits = spare !== undefined && bytes <= spare.byteLength && spare.byteLength <= 4 * bytes;
   return fits ? new Uint8Array(spare, 0, bytes) : new Uint8Array(bytes);
-}
-
-function frameOf(line: string, spares: ArrayBufferLike[]): Frame | null {
-  const [, bytes, id, offset, database, changes = "", partBytes, keys] =
-    /^\+(?:AT (\d+) (\w+) (\d+) (\d+)(?: (\S+))?|PART (\d+) (\d+))$/.exec(line) ?? [];
-  const length = Number(bytes ?? partBytes ?? 0);
-  if (length > REPLY_BYTES_MAX) return null;
-  if (id !== undefined) {
-    const position = { id, offset: Number(offset), database: Number(database) };
-    return { kind: "at", commands: bufferFor(length, undefined), position, changes };
-  }
-  if (keys !== undefined)
-    return { kind: "part", commands: bufferFor(length, spares.pop()), keys: Number(keys) };
-  const notice = line === "+COPY" ? ({ kind: "copy" } as const) : parseNotice(line);
-  return notice && { ...notice, commands: NO_BYTES };
 }

@@ -62,7 +62,7 @@ export type Holding = Position & {
   /** For `min-sync-replicas`: the member has every write that it ever acknowledged. */
   readonly isIntact?: boolean;
   /** For `min-sync-replicas`, while a scope is served here: enough members have this offset. */
-  readonly confirmed?: number;
+  readonly confirmed?: number | undefined;
   /** Only for "settle": the least rank that has the last write. */
   readonly lastWrite?: Position;
   /** Only for "secure": the data could not be made durable. */
@@ -177,7 +177,11 @@ export function serveGroups(
     const isLoading = (context.gate.isLoading && !stream.isLoadingFromSocket) || isFinishing;
     const state = isLoading ? "loading" : stream.isHeldUp ? "held up" : "ready";
     const origin = holding.origin && { ...holding.origin, id: context.replication.id };
-    return { ...holding, ...member, origin, state, earlier: earlier.partsFor(stream.key) };
+    return Object.assign(holding, member, {
+      origin,
+      state,
+      earlier: earlier.partsFor(stream.key),
+    } as const);
   };
   rpcServer.on(GROUP_LOOKS, (groups, answer) => {
     const chosen = groups.map((group) => streams[group]!);

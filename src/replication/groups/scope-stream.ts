@@ -208,10 +208,24 @@ export class ScopeStream implements GroupStream {
     const { keys, bytes } = role.kind === "following" ? role.replica.copied : { keys: 0, bytes: 0 };
     const origin = role.kind === "leading" ? role.origin : null;
     const { isIntact, isTorn, term, unranked } = this;
-    const sync = { isIntact, ...(term?.isServing && { confirmed: term.confirmed }) };
+    const confirmed = term?.isServing ? term.confirmed : undefined;
+    const { position } = this;
+    const { generation, offset } = position;
     if (role.kind === "following") this.rankWatch.allowFall("position received");
-    else this.rankWatch.check(this.position);
-    return { ...this.position, ...sync, origin, isTorn, unranked, hasOldFiles: false, keys, bytes };
+    else this.rankWatch.check(position);
+    const hasOldFiles = false;
+    return {
+      generation,
+      offset,
+      isIntact,
+      confirmed,
+      origin,
+      isTorn,
+      unranked,
+      hasOldFiles,
+      keys,
+      bytes,
+    };
   }
 
   /** The log has the writes of other scopes too, and any of them counts. */
