@@ -11,4 +11,17 @@ export type UpgradeStep = {
 };
 
 /** Empty this list when the version is raised after a release. */
-export const UPGRADE_STEPS: readonly UpgradeStep[] = [];
+export const UPGRADE_STEPS: readonly UpgradeStep[] = [
+  {
+    page: "docs/guide/races.md",
+    change: "A report's lines name actors instead of connections",
+    from: "  2. connection 1: GET stock\n  3. bob starts\n  4. connection 2: GET stock\n  5. connection 2: DECR stock\n  6. connection 1: DECR stock",
+    to: '  2. ada: GET stock → "1"\n  3. bob starts\n  4. bob: GET stock → "1"\n  5. bob: DECR stock → 0\n  6. ada: DECR stock → -1',
+  },
+  {
+    page: "docs/guide/start.md",
+    change: "`redis_version` reads 8.8.0",
+    from: "(Redis 7.4.2), … threads, … shards\n… * The commands are those of Redis 8.8, reported as 7.4.2",
+    to: "(Redis 8.8.0), … threads, … shards",
+  },
+];
