@@ -166,14 +166,14 @@ test("planted: a write command whose keys count as read", async (t) => {
     return result;
   };
   t.after(() => (prototype.keyPositions = keyPositions));
-  await assertFound(t, "scopes", 1, /differ/);
+  await assertFound(t, "scopes", 2, /differ/);
 });
 
 for (const [mode, seed] of Object.entries({
   replication: 1,
-  cluster: 15,
-  quorum: 11,
-  scopes: 11,
+  cluster: 19,
+  quorum: 19,
+  scopes: 26,
 })) {
   test(`${mode}: the rule of min-sync-replicas fails without the directive`, async (t) => {
     await assertFound(t, `unsynced-${mode}`, seed, /is lost/);
@@ -182,7 +182,7 @@ for (const [mode, seed] of Object.entries({
 
 test("planted: a member without a role that ranks by the end of its log", async (t) => {
   plant(t, ReplicationStatus.prototype, "rankedOffset", (logEnd: number) => logEnd);
-  await assertFound(t, "quorum-restarts", 7, /is lost/);
+  await assertFound(t, "quorum-restarts", 2, /is lost/);
 });
 
 test("planted: a copy that counts before it is in the files", async (t) => {
@@ -204,12 +204,12 @@ test("planted: a commit that does not wait for the synchronous replicas", async 
 
 test("planted: a lease that outlasts a sleep", async (t) => {
   plant(t, SleepWatch.prototype, "measureApart", () => 1e15);
-  await assertFound(t, "cluster-restarts", 32, /two writers/);
+  await assertFound(t, "cluster-restarts", 8, /two writers/);
 });
 
 test("planted: an empty member that is ready", async (t) => {
   plant(t, ElectionGroup.prototype, "lacksCopy", () => null);
-  await assertFound(t, "quorum-pods", 1, /is ready, but empty/);
+  await assertFound(t, "quorum-pods", 3, /is ready, but empty/);
 });
 
 test("planted: a primary that lets the last member of its majority go, and writes on", async (t) => {
@@ -256,7 +256,7 @@ test("planted: a stop that bars copies which lack no write", async (t) => {
     generation,
     offset: 2 ** 40,
   }));
-  await assertFound(t, "cluster-stops", 11, /nobody serves/);
+  await assertFound(t, "cluster-stops", 40, /nobody serves/);
 });
 
 test("planted: a vote that is sent before it is saved", async (t) => {
