@@ -274,3 +274,15 @@ test("a script that returns a server's own text runs once", async (t) => {
   }
   assert.equal(figureOf(node!, "cmdstat_fcall:calls="), texts.length);
 });
+
+test("a read that has waited behind a refused write does not share its error", async (t) => {
+  const { client, server, store } = await start(t, { timeoutMs: 500 });
+  await client.set("k", "v");
+  await store.callAsync("REPLICAOF", "127.0.0.1", server.port);
+  const refused = assert.rejects(client.set("k", "w"), { code: "READONLY" });
+  // This call leaves with the write, so its reply follows the refusal.
+  await client.ping();
+  const later = assert.rejects(client.set("k", "x"), { code: "READONLY" });
+  assert.deepEqual(await Promise.all([client.get("k"), client.ping()]), ["v", "PONG"]);
+  await Promise.all([refused, later]);
+});

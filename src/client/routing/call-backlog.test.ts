@@ -27,6 +27,7 @@ function stage(waitingMax: number) {
       ...{ reason: null, pause: null, beginWait: () => Infinity, aim: () => "a", goApart() {} },
       use: () => note("sent"),
       refuse: ({ message }) => note(message),
+      expire: ({ message }) => note(message),
     };
     backlog.enter(waiter, "a");
     return waiter;

@@ -86,6 +86,8 @@ export type Waiter = {
   use(connection: Connection): void;
   goApart(): void;
   refuse(error: Error): void;
+  /** Its deadline has passed, and so have those of the calls before it. */
+  expire(reason: Error): void;
 };
 
 /** Whom a refusal concerns: the server, the lane, or nobody, as with a redirect. */
@@ -283,7 +285,7 @@ export class Backlog {
       // Most calls of an outage wait behind one of their lane, and need no route.
       if (lane.first < call.number && !call.spansServer) call.reason = lane.reason ?? call.reason;
       else if (this.#pass(call, call.aim())) continue;
-      if (call.reason !== null && call.beginWait() <= now) call.refuse(call.reason);
+      if (call.reason !== null && call.beginWait() <= now) call.expire(call.reason);
       else this.#calls.push(call);
     }
     if (this.#lanes.length > 0) this.#wake(now + SCAN_GAP_MS);

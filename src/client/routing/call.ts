@@ -219,6 +219,16 @@ export class Call extends Waiting implements Waiter, Part {
     return this.target.address;
   }
 
+  /** A server that refuses writes may still answer reads, so a read gets one attempt of its own. */
+  expire(reason: Error): void {
+    const isOthers = reason instanceof ReplyError && !this.retrying.hasFailed;
+    if (!isOthers || this.errand.mayWrite || this.isApart) this.refuse(reason);
+    else {
+      this.place = "sent";
+      this.router.peers.share(this.aim(), this);
+    }
+  }
+
   /** Goes on once the calls before it have been answered, unless one of them was refused. */
   goApart(): void {
     const { backlog } = this.router;
@@ -297,7 +307,8 @@ export class Call extends Waiting implements Waiter, Part {
     const { hash, mayWrite } = errand;
     const { peers, scripts, timeoutMs } = this.router;
     const requests = this.begin();
-    this.place = errand.awaits === undefined && target.kind !== "replica" ? "flying" : "sent";
+    const isInLane = this.place === "queued" && !this.isApart && target.kind !== "replica";
+    this.place = isInLane ? "flying" : "sent";
     this.connection = connection;
     this.patienceMs = timeoutMs;
     this.startMs ||= connection.turnMs;
