@@ -56,6 +56,32 @@ test("a replica that was detached while the primary ran never takes its place", 
   assert.equal(replica.store.dbsize(), 0);
 });
 
+test("it follows a failover to a replica that denies INFO", async (t) => {
+  const { client, primary, replica } = await startPair(t, 2000);
+  const admin = new Redis(replica.port);
+  t.after(() => admin.disconnect());
+  await admin.acl("SETUSER", "default", "-info");
+  const followed = untilTopology(client, replica, 1);
+  await primary.store.callAsync("FAILOVER");
+  await followed;
+  await client.set("k", "v");
+  assert.equal(await admin.get("k"), "v");
+});
+
+test("a successor that has crashed counts as a stranger, unless it is a seed", async (t) => {
+  const { client, primary, replica } = await startPair(t, 1000);
+  const named = await ClusterClient.connect(primary.url, { seeds: [replica.url], timeoutMs: 1000 });
+  t.after(() => named.close());
+  await primary.kill();
+  await replica.store.callAsync("REPLICAOF", "NO", "ONE");
+  await eventually(() => !client.isReady && !named.isReady);
+  await Promise.all([client.set("k", "v"), named.set("k", "v")]);
+  await replica.kill();
+  await replica.restart();
+  await named.get("k");
+  await assert.rejects(client.get("k"), /name it in seeds/);
+});
+
 test("shard owners stay with their primary too, and follow its failover", async (t) => {
   const config = { "shard-owners": 2, threads: 1, "repl-diskless-sync-delay": 0 };
   const [primary, replica] = [await startZeroHop(config), await startZeroHop(config)];

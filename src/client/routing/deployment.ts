@@ -37,7 +37,8 @@ export type Survey = {
  */
 type Standby = "listed" | "absent" | "orphaned";
 
-const STRANGER = "a server of another deployment answers there";
+const STRANGER =
+  "a server of another deployment answers there. If it is yours and has restarted, name it in seeds";
 const STANDBYS_MAX = 64;
 
 export class Deployment {
@@ -226,8 +227,8 @@ export class Deployment {
     const isComplete = await survey.adopt(report);
     const own = follows ? await survey.ask(follows) : null;
     if (own?.kind !== "single") return isComplete;
-    // A replica that has yet to sync has other marks than its primary.
-    this.#marks = new Set([...marks, ...own.marks]);
+    // A replica that has yet to sync has other marks than its primary, which may also deny INFO.
+    this.#marks = new Set(own.marks.length === 0 ? [] : [...marks, ...own.marks]);
     if (own.follows !== null) return isComplete;
     this.#notePrimary(own.address, own.replicas);
     return survey.adopt(own);
