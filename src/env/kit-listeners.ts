@@ -50,7 +50,8 @@ export function addressAt(at: number | string): string {
 
 /** What tells a child of the servers that listen now. */
 export function kitListenerVariables(): Record<string, string> {
-  const open = openKitListeners();
+  // A variable cannot hold the zero byte that begins the name of an abstract socket.
+  const open = openKitListeners().filter((address) => !address.includes("\0"));
   return open.length > 0 ? { [VARIABLE]: open.join("\n") } : {};
 }
 

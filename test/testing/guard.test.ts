@@ -130,3 +130,13 @@ test(
     assert.match(await project.run(["--import", "zerohop/register", "beside.mjs"]), /PONG/);
   },
 );
+
+test("a listener on an abstract socket lets the test start a child", needsLinux(), async () => {
+  project.write({
+    "abstract.mjs": `${LOADS}
+    const { execSync } = await import("node:child_process");
+    await once(net.createServer().listen("\\0zerohop-" + process.pid).unref(), "listening");
+    console.log(execSync("echo started").toString());`,
+  });
+  assert.match(await project.run(["--import", "zerohop/register", "abstract.mjs"]), /started/);
+});
