@@ -15,8 +15,20 @@ export const UPGRADE_STEPS: readonly UpgradeStep[] = [
   {
     page: "docs/guide/races.md",
     change: "A report's lines name actors instead of connections",
-    from: "  2. connection 1: GET stock\n  3. bob starts\n  4. connection 2: GET stock\n  5. connection 2: DECR stock\n  6. connection 1: DECR stock",
-    to: '  2. ada: GET stock → "1"\n  3. bob starts\n  4. bob: GET stock → "1"\n  5. bob: DECR stock → 0\n  6. ada: DECR stock → -1',
+    from: [
+      "2. connection 1: GET stock",
+      "3. bob starts",
+      "4. connection 2: GET stock",
+      "5. connection 2: DECR stock",
+      "6. connection 1: DECR stock",
+    ].join("\n  "),
+    to: [
+      '2. ada: GET stock → "1"',
+      "3. bob starts",
+      '4. bob: GET stock → "1"',
+      "5. bob: DECR stock → 0",
+      "6. ada: DECR stock → -1",
+    ].join("\n  "),
   },
   {
     page: "docs/guide/start.md",
