@@ -90,7 +90,7 @@ function change(order: Change, to: Answering): void {
       to.count(null, (keys) => run(to, (node) => node.flushSlots(keys === 0)));
       return;
     case "open-slot":
-      setSlot(to, (node) => node.openSlot(order.slot, order.state, order.id));
+      openSlot(order, to);
       return;
     case "close-slot":
       closeSlot(order.slot, to);
@@ -145,6 +145,20 @@ function reset(order: Change & { kind: "reset" }, isEmpty: boolean, to: Answerin
     const refusal = node.reset(order.isHard, isEmpty);
     isReset = refusal === null;
     if (isReset) to.formerLink.reset(former);
+    return refusal;
+  });
+}
+
+/** No key may leave before the replicas know where to send its readers. */
+function openSlot({ id, slot, state }: Change & { kind: "open-slot" }, to: Answering): void {
+  let left = state === "migrating" ? 2 : 1;
+  const done = (answer: ClusterAnswer): void => {
+    if (answer !== OK || --left === 0) to.done(answer);
+  };
+  setSlot({ ...to, done }, (node) => {
+    const refusal = node.openSlot(slot, state, id);
+    if (refusal === null && state === "migrating")
+      to.state.moveNotices.whenConfirmed(() => done(OK));
     return refusal;
   });
 }

@@ -495,6 +495,10 @@ export class ClusterMember implements ClusterHost, ClusterPort {
     this.isEmptying = false;
   }
 
+  whenRerouted(then: () => void): void {
+    this.parts.soon(() => this.rows.whenInForce(then));
+  }
+
   /** Returns the lost slots whose keys may be deleted now. */
   private takeLost(isBack: (slot: number) => boolean): number[] {
     if (this.lost.length === 0) return [];

@@ -123,7 +123,7 @@ export class SlotRows {
 
   #runsOf(changed: readonly number[]): RowRun[] {
     const { slots } = this.#view;
-    const isAnyOpen = slots.migrating.size + slots.importing.size > 0;
+    const isAnyOpen = slots.migrating.size + slots.importing.size + slots.leaving.size > 0;
     const runs: RowRun[] = [];
     for (let at = 0; at < changed.length;) {
       const first = changed[at++]!;
@@ -205,9 +205,10 @@ export class SlotRows {
     const { slots, myself } = this.#view;
     const owner = slots.ownerOf(slot);
     if (owner === null) return 0;
-    const other = owner === myself ? slots.migrating.get(slot) : slots.importing.get(slot);
+    const target = (owner === myself ? slots.migrating : slots.leaving).get(slot);
+    const other = target ?? (owner === myself ? undefined : slots.importing.get(slot));
     if (other === undefined) return slotRow(SLOT_STABLE, this.#indexOf(owner), 0);
-    const state = owner === myself ? SLOT_MIGRATING : SLOT_IMPORTING;
+    const state = target === undefined ? SLOT_IMPORTING : SLOT_MIGRATING;
     return slotRow(state, this.#indexOf(owner), this.#indexOf(other));
   }
 }

@@ -257,7 +257,8 @@ export class ClusterMap implements Router {
 
   /** For a write that was admitted long ago: the slot is still here, and not being handed over. */
   takesWrites(slot: number): boolean {
-    return (this.isOwn(slot) || this.isOpen(slot)) && this.isHeld?.(slot) !== true;
+    const isImporting = rowState(this.slots[slot]!) === SLOT_IMPORTING;
+    return (this.isOwn(slot) || isImporting) && this.isHeld?.(slot) !== true;
   }
 
   /** The slots that this node owns, in order. */

@@ -430,7 +430,7 @@ export class ClusterState {
         if (message?.kind === "prepare" || message?.kind === "record")
           this.#claims.heard(sender, header);
         if (message !== null) this.sync?.heard(sender, message);
-        else this.moveNotices.heard(sender, body.text);
+        else this.moveNotices.heard(sender, header, body.text);
         noteVouching(this.view, sender, body.text);
         if (body.text === REFUSAL_TEXT) this.election.gotStopObjection(sender);
         this.#host.heardText?.(sender, body.text);
@@ -456,6 +456,8 @@ export class ClusterState {
       this.sync?.step();
       this.#isSyncStepping = false;
     }
+    // A replica reads from the notice's header whether a slot that has closed is still here.
+    if (view.isChanged && file.unsavedClaims === 0) this.busSender.refresh();
     this.moveNotices.step(file.unsavedClaims > 0);
     const hasChanged = view.isChanged;
     view.isChanged = false;
@@ -466,7 +468,6 @@ export class ClusterState {
     verifyView(view);
     file.flush(hasChanged);
     const isHeld = file.unsavedClaims > 0;
-    if (hasChanged && !isHeld) this.busSender.refresh();
     // Lost slots take effect at once; new slots are served only once the claim is durable.
     const slots = view.slots.takeChanged(isHeld ? view.myself : null);
     if (!hasChanged && slots.length === 0 && view.isOk === this.#wasOk) return;

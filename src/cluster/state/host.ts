@@ -119,6 +119,8 @@ export type ClusterHost = {
   isClosingWriters?(): boolean;
   /** The owner or state of these slots has changed, or the node table has. */
   changed(slots: readonly number[]): void;
+  /** Calls back once the threads route by the outcome of the current step. */
+  whenRerouted?(then: () => void): void;
   /** This node has lost these slots, so their remaining keys must be deleted. */
   drop(slots: readonly number[]): void;
   /** Delete all keys. */

@@ -2,7 +2,9 @@
  * What a replica must know of its primary's slot moves before it takes over. The stream brings the
  * keys, but not why they come or go, so the primary tells its replicas on the bus:
  *
- * - its open slots, so that a key-by-key move continues after a failover;
+ * - its open slots, so that a key-by-key move continues after a failover, and a replica redirects
+ *   reads of the keys that have left. A deletion in the stream could overtake the notice, so the
+ *   replica confirms it, and SETSLOT MIGRATING waits for that;
  * - in which slots keys are outdated copies once another shard owns them. The replica keeps this in
  *   nodes.conf, since it may miss a move while it is down;
  * - that it has lost slots. It deletes their keys only when the replicas know, or one that took
@@ -10,6 +12,7 @@
  *
  * A primary keeps its slots and epoch during a manual failover.
  */
+import { mark } from "../../base/mark.ts";
 import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
 import type { Header } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
@@ -17,6 +20,9 @@ import { type BusLink, type ClusterNode, hasBit } from "./node.ts";
 import type { View } from "./view.ts";
 
 const VERB = "moves ";
+const CONFIRMATION = "moves-known ";
+/** A replica that takes longer to confirm a notice is not awaited until it confirms again. */
+const CONFIRM_MS = 500;
 
 type OpenSlot = readonly [slot: number, otherId: string];
 
@@ -24,16 +30,29 @@ type Moves = {
   readonly migrating: readonly OpenSlot[];
   readonly importing: readonly OpenSlot[];
   readonly expendable: readonly SlotRange[];
+  /** Asks for a confirmation. */
+  readonly serial?: number | undefined;
 };
+
+/** What a primary has told a replica on one link. */
+type Told = {
+  readonly text: string;
+  readonly serial: number;
+  /** Null once the replica has missed its time, as those of older versions always do. */
+  confirmed: number | null;
+};
+
+type Wait = { readonly serial: number; readonly endMs: number; readonly done: () => void };
 
 /** Null for a text that is damaged or about something else. */
 function parseMoves(text: string): Moves | null {
   if (!text.startsWith(VERB)) return null;
   try {
-    const { expendable, importing, migrating } = JSON.parse(text.slice(VERB.length)) as Moves;
+    const moves = JSON.parse(text.slice(VERB.length)) as Moves;
+    const { expendable, importing, migrating, serial } = moves;
     const open = [...migrating, ...importing].map(([slot]): SlotRange => [slot, slot]);
     const isValid = open.every(isSlotRange) && expendable.every(isSlotRange);
-    return isValid ? { expendable, importing, migrating } : null;
+    return isValid ? { expendable, importing, migrating, serial } : null;
   } catch {
     return null;
   }
@@ -44,11 +63,16 @@ export class SlotMoveNotices {
   readonly #busSender: BusSender;
   /** On a primary: the cached notice, or "" if it must be rebuilt. */
   #text = "";
-  readonly #told = new WeakMap<BusLink, string>();
+  /** Rises with each wait for confirmations. */
+  #serial = 0;
+  readonly #told = new WeakMap<BusLink, Told>();
+  readonly #waits: Wait[] = [];
   /** On a primary: the replicas that still claim these lost slots for it. */
   readonly #unaware = new Map<ClusterNode, readonly number[]>();
   /** On a replica. */
   #heard: { readonly from: ClusterNode; readonly moves: Moves } | null = null;
+  /** The slots that this node's shard is migrating, with the IDs of their targets. */
+  #leaving: { readonly shardId: string; readonly slots: ReadonlyMap<number, string> } | null = null;
 
   constructor(view: View, busSender: BusSender) {
     this.#view = view;
@@ -78,12 +102,58 @@ export class SlotMoveNotices {
     if (left !== undefined) this.#unaware.set(sender, left);
   }
 
-  heard(sender: ClusterNode, text: string): void {
-    const moves = sender === this.#view.myself.primary ? parseMoves(text) : null;
+  /** Calls back once the replicas route by the current open slots, or have had their time. */
+  whenConfirmed(then: () => void): void {
+    const { myself, nowMs } = this.#view;
+    if (myself.replicas.length === 0) {
+      then();
+      return;
+    }
+    this.#waits.push({ serial: ++this.#serial, endMs: nowMs + CONFIRM_MS, done: then });
+  }
+
+  heard(sender: ClusterNode, header: Header, text: string): void {
+    const view = this.#view;
+    const told = sender.outbound && this.#told.get(sender.outbound);
+    if (told && text.startsWith(CONFIRMATION)) {
+      const serial = Number(text.slice(CONFIRMATION.length));
+      if (serial <= told.serial) told.confirmed = serial;
+    }
+    const moves = sender === view.myself.primary ? parseMoves(text) : null;
     if (moves === null) return;
     this.#heard = { from: sender, moves };
-    if (String(moves.expendable) !== String(this.#view.expendable)) this.#view.changed();
-    this.#view.expendable = moves.expendable;
+    if (String(moves.expendable) !== String(view.expendable)) view.changed();
+    view.expendable = moves.expendable;
+    // The primary may give a slot away before this node hears its new owner's claim.
+    const given = [...(this.#leaving?.slots ?? [])].filter(
+      ([slot]) => sender.hasSlot(slot) && !hasBit(header.slots, slot),
+    );
+    if (given.length > 0) mark("a replica redirects until it knows the new owner");
+    this.#leaving = { shardId: sender.shardId, slots: new Map([...given, ...moves.migrating]) };
+    this.#showLeaving();
+    if (moves.serial === undefined) return;
+    const confirm = (): void =>
+      this.#busSender.answer(sender, { kind: "module", text: CONFIRMATION + moves.serial });
+    view.host.whenRerouted?.(confirm);
+  }
+
+  /** Marks the slots whose missing keys this replica redirects. They outlast a failover. */
+  #showLeaving(): void {
+    const { myself, nodes, slots } = this.#view;
+    const { primary, shardId } = myself;
+    if (myself.isPrimary) {
+      const open = [...slots.migrating].map(([slot, { id }]): OpenSlot => [slot, id]);
+      this.#leaving = { shardId, slots: new Map(open) };
+    } else if (this.#leaving !== null && this.#heard?.from === primary) {
+      // The shard's ID is provisional until the primary has announced it.
+      this.#leaving = { ...this.#leaving, shardId };
+    } else if (this.#leaving?.shardId !== shardId || !primary?.isZeroHop) this.#leaving = null;
+    const shown = new Map<number, ClusterNode>();
+    for (const [slot, id] of (primary && this.#leaving?.slots) ?? []) {
+      // The primary knows a target that this node has yet to meet.
+      if (slots.ownerOf(slot)?.shardId === shardId) shown.set(slot, nodes.find(id) ?? primary!);
+    }
+    slots.setLeaving(shown);
   }
 
   /** This replica has just taken the place of `old`. */
@@ -119,6 +189,7 @@ export class SlotMoveNotices {
     if (view.isChanged) {
       this.#text = "";
       this.#followFailovers();
+      this.#showLeaving();
     }
     for (const node of view.nodes.all) {
       const link = node.outbound;
@@ -126,13 +197,29 @@ export class SlotMoveNotices {
       if (!myself.isPrimary || node.primary !== myself) this.#told.delete(link);
       else if (node.isZeroHop && !hasUnsavedClaims) this.#tell(node, link);
     }
+    while (this.#waits.length > 0 && this.#isOver(this.#waits[0]!)) this.#waits.shift()!.done();
+  }
+
+  #isOver({ endMs, serial }: Wait): boolean {
+    const { myself, nowMs } = this.#view;
+    for (const { outbound } of myself.replicas) {
+      const told = outbound && this.#told.get(outbound);
+      if (!told || told.confirmed === null || told.confirmed >= serial) continue;
+      if (nowMs < endMs) return false;
+      mark("a silent replica delays only one SETSLOT");
+      told.confirmed = null;
+    }
+    return true;
   }
 
   #tell(replica: ClusterNode, link: BusLink): void {
-    this.#text ||= VERB + JSON.stringify(this.#moves());
-    if (this.#told.get(link) === this.#text) return;
-    this.#told.set(link, this.#text);
-    this.#busSender.tell(replica, { kind: "module", text: this.#text });
+    this.#text ||= JSON.stringify(this.#moves());
+    const [text, serial] = [this.#text, this.#serial];
+    const told = this.#told.get(link);
+    if (told?.text === text && told.serial === serial) return;
+    this.#told.set(link, { text, serial, confirmed: told === undefined ? 0 : told.confirmed });
+    const notice = this.#waits.length > 0 ? JSON.stringify({ ...this.#moves(), serial }) : text;
+    this.#busSender.tell(replica, { kind: "module", text: VERB + notice });
   }
 
   #moves(): Moves {

@@ -13,6 +13,8 @@ export class SlotTable {
   readonly migrating: Map<number, ClusterNode> = new Map();
   /** Slots that this node takes from another. */
   readonly importing: Map<number, ClusterNode> = new Map();
+  /** On a replica: slots that its primary gives to another node. */
+  readonly leaving: Map<number, ClusterNode> = new Map();
   /** Slots that have changed since `takeChanged`; a slot may be listed twice. */
   #changed: number[] = [];
   readonly #owners: (ClusterNode | null)[] = new Array(SLOTS).fill(null);
@@ -94,6 +96,11 @@ export class SlotTable {
 
   setImporting(slot: number, source: ClusterNode | null): void {
     this.#setOpen(this.importing, slot, source);
+  }
+
+  setLeaving(targets: ReadonlyMap<number, ClusterNode>): void {
+    for (const slot of [...this.leaving.keys(), ...targets.keys()])
+      this.#setOpen(this.leaving, slot, targets.get(slot) ?? null);
   }
 
   #setOpen(open: Map<number, ClusterNode>, slot: number, other: ClusterNode | null): void {

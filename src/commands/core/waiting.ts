@@ -166,7 +166,7 @@ function wakeIfDue(
 function migratedKeys(session: Session, db: Database, keys: readonly Args[]): string | null {
   const { cluster, services, store } = session.server;
   const slot = keys[0]!.slot[1]!;
-  if (!cluster!.isOpen(slot) || !cluster!.isOwn(slot)) return null;
+  if (!cluster!.isOpen(slot) || !cluster!.isOfShard(slot)) return null;
   let redirect: string | null = null;
   services.shards.withShard(store.shardOf(slot), () => {
     const here = keys.filter((key) => db.peek(key, 1) !== 0).length;
