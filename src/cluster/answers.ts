@@ -179,7 +179,7 @@ function closeSlot(slot: number, to: Answering): void {
 function giveSlot(slot: number, id: string, to: Answering): void {
   const { view } = to.state;
   const give = (keys: number): void => setSlot(to, (node) => node.giveSlot(slot, id, keys));
-  // redis-cli tells the new owner first, so the bus has usually brought the news by now.
+  // The bus may have brought the news while the order was on its way from its thread.
   if (isGiven(view, slot, id)) to.settled(() => to.done(OK));
   // Keys prevent the change only if this node owns the slot.
   else if (view.myself.hasSlot(slot)) to.count(slot, give);

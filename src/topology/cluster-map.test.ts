@@ -54,6 +54,15 @@ function cluster(
   return { map, decide, serveUntil, sync };
 }
 
+test("only a primary's closed slots of another node count as given to that node", () => {
+  const { map } = cluster();
+  const given = (id: string): number[] => [1, 2, 3, 4, 5].filter((slot) => map.isGivenTo(slot, id));
+  map.setNodes([row(0), row(1)]);
+  assert.deepEqual([given(row(0).id), given(row(1).id), given("other")], [[], [2], []]);
+  map.setNodes([{ ...row(0), primary: 1 }, row(1)]);
+  assert.deepEqual(given(row(1).id), []);
+});
+
 describe("before the locks", () => {
   test("own slots are served, others are led away, nobody's are down", () => {
     const { decide } = cluster();

@@ -38,6 +38,7 @@ import {
   SLOT_IMPORTING,
   SLOT_MIGRATING,
   SLOT_NOBODY,
+  SLOT_STABLE,
   type Viewer,
 } from "./slot-map.ts";
 
@@ -154,9 +155,12 @@ export class ClusterMap implements Router {
 
   /** Changes whenever the map that clients get may have changed. */
   get generation(): number {
-    return (
-      this.#config.generation + this.#nodeChanges + (Atomics.load(this.#control, H_SLOT_ROWS) >>> 0)
-    );
+    return this.#config.generation + this.#nodeChanges + this.rowChanges;
+  }
+
+  /** Changes whenever a slot changes its owner, or is opened or closed. */
+  get rowChanges(): number {
+    return Atomics.load(this.#control, H_SLOT_ROWS) >>> 0;
   }
 
   /** Whether there are other nodes: of this shard, or at all. */
@@ -253,6 +257,14 @@ export class ClusterMap implements Router {
   isOwn(slot: number): boolean {
     const row = this.slots[slot]!;
     return rowState(row) !== SLOT_NOBODY && rowNode(row) === 0;
+  }
+
+  /** Whether this node is a primary, and the slot is closed and belongs to that other node. */
+  isGivenTo(slot: number, id: string): boolean {
+    const row = this.slots[slot]!;
+    const isElsewhere = rowState(row) === SLOT_STABLE && rowNode(row) !== 0;
+    const isPrimary = this.nodes[0]?.primary === -1;
+    return isPrimary && isElsewhere && this.#byIndex.get(rowNode(row))?.id === id;
   }
 
   /** For a write that was admitted long ago: the slot is still here, and not being handed over. */

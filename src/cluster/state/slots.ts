@@ -52,7 +52,12 @@ export class SlotTable {
     if (slot > 0) this.#borders[slot] = owners[slot - 1] === node ? 0 : 1;
     if (slot < SLOTS - 1) this.#borders[slot + 1] = owners[slot + 1] === node ? 0 : 1;
     if (this.migrating.size > 0) this.migrating.delete(slot);
-    this.#changed.push(slot);
+    this.#noteChange(slot);
+  }
+
+  /** The end of an import changes its slot twice. Only a single row is set without a thread. */
+  #noteChange(slot: number): void {
+    if (this.#changed.at(-1) !== slot) this.#changed.push(slot);
   }
 
   /** Gives all slots of a node to another, or to nobody. Returns them. */
@@ -106,7 +111,7 @@ export class SlotTable {
   #setOpen(open: Map<number, ClusterNode>, slot: number, other: ClusterNode | null): void {
     if (other === null ? !open.delete(slot) : open.get(slot) === other) return;
     if (other !== null) open.set(slot, other);
-    this.#changed.push(slot);
+    this.#noteChange(slot);
   }
 
   closeAll(): void {

@@ -39,9 +39,22 @@ export function order(session: Session, args: Args, reply: Reply, parsed: Parsed
     reply.error(`ERR CLUSTER ${name} is not allowed in scripts, nor beside others in transactions`);
     return;
   }
+  if (changesNothing(session, parsed)) {
+    reply.ok();
+    return;
+  }
   const answer = session.hold();
   const order = { ...parsed, ...pathOf(session) };
   session.server.services.cluster.ask(order, (found) => answer((later) => write(later, found)));
+}
+
+/**
+ * A reshard sends SETSLOT NODE to the new owner first, so most other nodes have heard of it on the
+ * bus by the time that they get theirs. The main thread refuses it during an import.
+ */
+function changesNothing({ server }: Session, order: ClusterOrder): boolean {
+  if (order.kind !== "give-slot" || order.timeoutMs !== undefined) return false;
+  return server.store.isArriving === null && server.cluster!.isGivenTo(order.slot, order.id);
 }
 
 function pathOf(session: Session): ClientPath {
