@@ -25,6 +25,8 @@ const LOAD_MAX = 0.6;
 const IDLE_RATE = 100;
 /** How long the conditions must hold before it starts. */
 const SETTLE_MS = 500;
+/** A reshard counts as over once no slot has changed for this long. */
+const MOVE_GAP_MS = 200;
 /** However little time it gets, it frees its memory after this long, at a whole CPU's pace. */
 const LIMIT_MS = 30_000;
 /** The idle time that it can save up, which bounds a burst of steps. */
@@ -43,6 +45,7 @@ export class WarmUp {
   private ageMs = 0;
   private tickMs: number = systemWaiting.now();
   private lastSample = { atMs: 0, commands: 0 };
+  private lastMove = { atMs: Number.NEGATIVE_INFINITY, rowChanges: 0 };
   /** The value of `unusedMs` at which it has no credit. */
   private spentMs = 0;
   /** The part of one CPU that the process may use. */
@@ -78,9 +81,18 @@ export class WarmUp {
     if (files.get("loading_since") !== 0) return false;
     if (replication.primary !== null) return replication.primary.state === "connected";
     // On a fraction of a CPU it would not end before the clients come, who would then pay for it.
-    if (this.share < 1) return false;
+    if (this.share < 1 || this.areSlotsMoving(nowMs)) return false;
     const rate = (1000 * (commands - lastSample.commands)) / (nowMs - lastSample.atMs);
     return (cluster !== null || groups !== null) && rate <= IDLE_RATE;
+  }
+
+  /** A reshard waits for every primary in turn, also for those that get few of its commands. */
+  private areSlotsMoving(nowMs: number): boolean {
+    const { cluster, store } = this.context;
+    if (cluster === null) return false;
+    const { rowChanges } = cluster;
+    if (rowChanges !== this.lastMove.rowChanges) this.lastMove = { atMs: nowMs, rowChanges };
+    return store.isArriving !== null || nowMs < this.lastMove.atMs + MOVE_GAP_MS;
   }
 
   private begin(): void {
