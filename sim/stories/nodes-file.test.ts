@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { expectMark } from "./expect-mark.ts";
-import { cluster } from "./shard.ts";
+import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 test("a node starts as itself after a power cut at any step of a save", (t) => {
   const { primary, replica, rest, stage } = cluster(6, { appendonly: "no", save: "" }, 1);
@@ -25,7 +25,8 @@ test("a node starts as itself after a power cut at any step of a save", (t) => {
 
 test("a save outlives a crash before nodes.conf is replaced", (t) => {
   const { primary, replica, stage } = cluster(6, { appendonly: "no", save: "" }, 1);
-  stage.time.run(500);
+  // Until it has heard every node's shard ID, the replica has other reasons to save.
+  stage.time.run(TIMEOUT_MS);
   expectMark(t, "a save that nobody awaits goes to the log first");
   let isSaving = false;
   replica.disk.duringWrite = () => (isSaving = true);
