@@ -16,7 +16,7 @@ import {
   unknownSubcommandOrArity,
 } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { scanTable } from "../../structures/table-walks.ts";
+import { TableCursor } from "../../structures/table-cursor.ts";
 import { block, int, oneOf, opt, str, token } from "../core/grammar.ts";
 import type { Session } from "../core/session.ts";
 import type { CursorCommand, EachCommand } from "../core/spec.ts";
@@ -64,16 +64,17 @@ function runGetKeys(db: Database, args: Args, reply: Reply, { server }: Session)
   else writeKeys(db, ownRoot(db, slot), most, reply);
 }
 
+const records = new TableCursor();
+
 function writeKeys(db: Database, root: number, limit: number, reply: Reply): void {
   const { table } = db.store;
   const count = Math.min(limit, table.count(root));
-  let left = count;
   reply.array(count);
-  scanTable(table, root, 0, count, (p) => {
-    if (--left < 0) return;
-    const at = db.keyAt(p);
-    reply.bulk(db.bytesOf(p), at, at + db.keyLength(p));
-  });
+  records.begin(table, root);
+  for (let n = 0; n < count; n++) {
+    const p = records.step();
+    reply.bulkFrom(db.bytesOf(p), db.viewOf(p), db.keyAt(p), db.keyLength(p));
+  }
 }
 
 /** What SLOT-STATS was asked for, and what it has found: by slot, indices as in METRICS. */
