@@ -246,8 +246,8 @@ export class DeltaSections {
     const { db, heap } = this;
     const form = this.double(section, FORM);
     const root = valueWord(heap, valueWord(heap, section, OWNER), V_TABLE);
-    const next = saveTableStep(db, root, to, this.double(section, CURSOR), (element, hash) => {
-      if (this.findName(section, element, hash | 0) === 0)
+    const next = saveTableStep(db, root, to, this.double(section, CURSOR), (element) => {
+      if (this.findName(section, element, this.names.table.hashOf(element)) === 0)
         this.saveElement(type, section, element, form, to);
     });
     this.setDouble(section, CURSOR, next);
