@@ -2,7 +2,7 @@
  * Client connections to other servers, for MIGRATE and slot migration. Each is kept for a while,
  * and handles one request at a time.
  */
-import { latin1 } from "../base/bytes.ts";
+import { equalBytes, latin1, latin1Bytes } from "../base/bytes.ts";
 import { BULK, ElementReader, ERROR } from "../base/element-reader.ts";
 import { ReplySplitter } from "../base/reply-splitter.ts";
 import type { PeerAnswer, PeerRequest, PeersHost } from "../commands/core/hosts/generic.ts";
@@ -14,6 +14,7 @@ import { requestBytes } from "../protocol/request.ts";
 type After = (ms: number, run: () => void) => () => void;
 type Done = (answer: PeerAnswer) => void;
 
+const OK = latin1Bytes("+OK\r\n");
 const NO_DATABASE = -1;
 const JOINED_BYTES_MAX = 1 << 16;
 
@@ -88,6 +89,7 @@ export class MigrateConnections implements PeersHost {
  * their elements stands for the whole reply.
  */
 function lineOf(reply: Buffer): string {
+  if (equalBytes(reply, 0, reply.length, OK, 0, OK.length)) return "+OK";
   const reader = new ElementReader().open(reply);
   reader.read();
   let line = latin1(reply, reader.mark === BULK && !reader.isNil ? reader.start : 0, reader.at - 2);
@@ -133,7 +135,7 @@ class Connection implements LinkHandler {
     const parts = [...first, ...commands];
     // Send many small keys in one write, so that the other side reads and answers them at once.
     const isShort = parts.reduce((sum, { length }) => sum + length, 0) <= JOINED_BYTES_MAX;
-    for (const bytes of isShort ? [Buffer.concat(parts)] : parts)
+    for (const bytes of isShort && parts.length > 1 ? [Buffer.concat(parts)] : parts)
       this.#link.write(bytes, 0, bytes.length);
   }
 

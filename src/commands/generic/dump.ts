@@ -28,6 +28,7 @@ import { versionOfType } from "../../rdb/file.ts";
 import { isPayload, payloadVersion, RdbReader, typeInVersion } from "../../rdb/reader.ts";
 import { skipValue, unsupportedType } from "../../rdb/value-extent.ts";
 import { KEPT_BYTES, RdbWriter } from "../../rdb/writer.ts";
+import { hasBlock } from "../../structures/record.ts";
 import { int, key, opt, since, str, token } from "../core/grammar.ts";
 import { int64OrReply } from "../core/integer-arguments.ts";
 import { propagateDeletion, propagateRequest } from "../core/propagate.ts";
@@ -46,6 +47,8 @@ const PAYLOAD = 3;
 const OPTIONS = 4;
 const FREQ_MAX = 255;
 const FOOTER_BYTES = 10;
+/** Compressing a value this short costs two servers more than sending it does. */
+const SENT_PLAIN_BYTES_MAX = 256;
 
 const RESTORED = statIndex("restored_payloads");
 const NOTHING = new Uint8Array(0);
@@ -62,17 +65,18 @@ function replyPayload(reply: Reply): void {
 }
 
 /** Writes the payload of a record into `writer`. */
-function writePayload(db: Database, p: number, hasAppendix: boolean): void {
+function writePayload(db: Database, p: number, isForServer: boolean): void {
   const type = db.typeOf(p);
   const rdbType = beginValue(db, p, writer);
   const version = Math.max(db.store.rdbFormat.version, versionOfType(rdbType));
+  const isShort = !hasBlock(db.kindOf(p)) && db.valueLength(p) <= SENT_PLAIN_BYTES_MAX;
   writer.clear();
-  writer.isCompressing = db.store.rdbFormat.isCompressing;
+  writer.isCompressing = db.store.rdbFormat.isCompressing && !(isForServer && isShort);
   writer.budget = db.store.budget;
-  writer.keepsLinks = hasAppendix;
+  writer.keepsLinks = isForServer;
   writer.byte(rdbType);
   for (let at = 0; at !== SAVED;) at = type.save!(db, p, writer, at);
-  if (hasAppendix) type.saveAppendix?.(db, p, writer);
+  if (isForServer) type.saveAppendix?.(db, p, writer);
   writer.footer(version);
 }
 
@@ -93,13 +97,22 @@ export function savedLength(db: Database, p: number): number {
   return isFull ? -1 : length;
 }
 
-/** The payload of a record, with its appendix; null unless there is room for it and one copy. */
-export function payloadOf(db: Database, p: number): Uint8Array | null {
+/**
+ * The payload of a record, with its appendix; null unless there is room for it and one copy. The
+ * next payload may overwrite it.
+ */
+export function lendPayload(db: Database, p: number): Uint8Array | null {
   writePayload(db, p, true);
   const { bytes, isFull, length } = writer;
   writer.clear();
   if (isFull || !db.store.budget.mayFill(0, 0, length)) return null;
-  return length <= KEPT_BYTES ? bytes.slice(0, length) : bytes.subarray(0, length);
+  return bytes.subarray(0, length);
+}
+
+/** Like `lendPayload`, for a payload that is kept. The writer does not reuse a long one's buffer. */
+export function payloadOf(db: Database, p: number): Uint8Array | null {
+  const payload = lendPayload(db, p);
+  return payload !== null && payload.length <= KEPT_BYTES ? payload.slice() : payload;
 }
 
 export const DUMP: CommandSpec = {

@@ -4,12 +4,12 @@
  */
 
 import type { Args } from "../../base/args.ts";
+import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { type Database, SAVED } from "../../keyspace/database.ts";
 import { beginValue } from "../../keyspace/snapshot/save-key.ts";
 import { heldVersion } from "../../keyspace/watch/migrating-keys.ts";
 import { Rebuilder } from "../../protocol/rebuild.ts";
-import { requestBytes } from "../../protocol/request.ts";
 import { writeKey } from "../../rdb/file.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
 import { tagOf } from "../../topology/slot-tags.ts";
@@ -18,6 +18,10 @@ import type { Server } from "../core/session.ts";
 import { soonUnderShard } from "../core/under-shard.ts";
 
 const WHOLE_ELEMENTS_MAX = 2048;
+/** While a request travels, pieces are built until they have this many bytes, one in each turn. */
+const AHEAD_BYTES: number = 1 << 18;
+/** Nothing is built behind a request this long, so that long elements are in memory one by one. */
+const LONG_BYTES: number = 1 << 20;
 const UNFINISHED_MS = "60000";
 const COUNTERS: Readonly<Record<string, string>> = {
   hash: "HLEN",
@@ -71,9 +75,16 @@ export class Pieces {
   private readonly copy: Uint8Array;
   private readonly writer: RdbWriter = new RdbWriter();
   private readonly rebuilder: Rebuilder;
+  /** The number of replies to the rebuilder's commands, which wait for the next request. */
   private replies = 0;
+  /** The size of the request that awaits its answer, or 0. */
+  private sentBytes = 0;
+  private isStepDue = false;
+  /** What the next step does. "test" and "none" await the first and the last answer. */
+  private next: "test" | "begin" | "continue" | "finish" | "none" = "test";
   private cursor = 0;
-  private hasCopy = false;
+  /** Once set, it is called as soon as no request or step is under way. */
+  private end: (() => void) | null = null;
 
   constructor(plan: PiecesPlan) {
     const { budget, random } = plan.db.store;
@@ -86,76 +97,108 @@ export class Pieces {
 
   begin(): void {
     // Test that UNLINK is allowed. Without it, the script would leave an empty value at the key.
-    this.add(["UNLINK", this.copy]);
-    this.send(() => this.next());
+    this.transact(() => this.add(["UNLINK", this.copy]));
+    this.advance();
   }
 
   private add(words: Words): void {
-    this.rebuilder.commands.raw(requestBytes(words));
+    this.rebuilder.commands.request(words);
     this.replies++;
   }
 
-  /** Sends the commands so far as a transaction, so that no piece is there without its expiry. */
+  /** Commands go in transactions, so that no piece is there without its expiry. */
+  private transact(addCommands: () => void): void {
+    this.add(["ASKING"]);
+    this.add(["MULTI"]);
+    addCommands();
+    this.add(["EXEC"]);
+  }
+
+  /** Sends the commands so far. */
   private ask(done: (answer: PeerAnswer) => void): void {
+    const { replies } = this;
     const { server, target } = this.plan;
     const text = this.rebuilder.commands;
-    const [asking, multi, exec] = ["ASKING", "MULTI", "EXEC"].map((name) => requestBytes([name]));
-    const commands = [asking!, multi!, text.bytes.slice(0, text.length), exec!];
-    const replies = this.replies + 3;
-    text.clear();
+    this.sentBytes = text.length;
     this.replies = 0;
-    server.services.peers.ask({ ...target, commands, replies }, done);
+    server.services.peers.ask({ ...target, commands: text.take(), replies }, done);
   }
 
-  private send(then: () => void): void {
-    const { done, refused } = this.plan;
-    this.ask(({ failed, lines }) => {
-      if (failed !== null) done({ lines: [], failed });
-      else if (lines.some((line) => line.startsWith("-"))) this.giveUp(refused);
-      else then();
-    });
+  /** Follows each step and each answer. One request travels at a time, which keeps their order. */
+  private advance(): void {
+    const { commands } = this.rebuilder;
+    const { peers } = this.plan.server.services;
+    if (this.end !== null) {
+      if (this.sentBytes === 0 && !this.isStepDue) peers.soon(this.end);
+      return;
+    }
+    if (this.sentBytes === 0 && commands.length > 0) this.ask((answer) => this.answered(answer));
+    const mayBuildAhead =
+      this.next === "continue" && commands.length < AHEAD_BYTES && this.sentBytes < LONG_BYTES;
+    if (this.isStepDue || (this.sentBytes > 0 && !mayBuildAhead)) return;
+    this.isStepDue = true;
+    peers.soon(() => this.stepSoon());
   }
 
-  private giveUp(then: () => void): void {
-    this.add(["UNLINK", this.copy]);
-    this.ask(then);
+  private answered({ failed, lines }: PeerAnswer): void {
+    const { done } = this.plan;
+    this.sentBytes = 0;
+    if (failed !== null) this.end = () => done({ lines: [], failed });
+    else if (lines.some((line) => line.startsWith("-"))) this.end = () => this.giveUp();
+    else if (this.next === "none") this.end = () => done(SENT);
+    else if (this.next === "test") this.next = "begin";
+    this.advance();
   }
 
-  private next(): void {
-    const { args, db, mayMove, refused, server, version } = this.plan;
+  private giveUp(): void {
+    this.rebuilder.commands.clear();
+    this.replies = 0;
+    this.transact(() => this.add(["UNLINK", this.copy]));
+    this.ask(this.plan.refused);
+  }
+
+  private stepSoon(): void {
+    const { args, db, server } = this.plan;
     soonUnderShard(server, db.store.shardOf(args.slot[1]!), () => {
-      const p = mayMove() ? db.find(args, 1) : 0;
-      if (p === 0 || heldVersion(db, args, 1) !== version) this.giveUp(refused);
-      else if (this.cursor === SAVED && !this.rebuilder.hasMore) this.finish(p);
-      else this.sendPiece(p);
+      this.isStepDue = false;
+      if (this.end === null) this.step();
+      this.advance();
     });
   }
 
-  private sendPiece(p: number): void {
+  private step(): void {
+    const { args, db, mayMove, version } = this.plan;
+    const p = mayMove() ? db.find(args, 1) : 0;
+    if (p === 0 || heldVersion(db, args, 1) !== version) this.end = () => this.giveUp();
+    else this.transact(() => (this.next === "finish" ? this.finish(p) : this.addPiece(p)));
+  }
+
+  private addPiece(p: number): void {
     const { db } = this.plan;
-    const { copy, writer } = this;
+    const { copy, rebuilder, writer } = this;
     const type = db.typeOf(p);
-    if (!this.hasCopy) {
+    if (this.next === "begin") {
       type.saveAppendix?.(db, p, writer);
-      this.rebuilder.appendix = writer.bytes.slice(0, writer.length);
+      rebuilder.appendix = writer.bytes.slice(0, writer.length);
       writer.clear();
       writeKey(writer, 0, beginValue(db, p, writer), copy, 0, copy.length);
     }
-    this.hasCopy = true;
     if (this.cursor !== SAVED) this.cursor = type.save!(db, p, writer, this.cursor);
-    this.rebuilder.push(writer.bytes.subarray(0, writer.length));
+    rebuilder.push(writer.bytes.subarray(0, writer.length));
     writer.clear();
     this.add(["PEXPIRE", copy, UNFINISHED_MS]);
-    this.send(() => this.next());
+    this.next = this.cursor === SAVED && !rebuilder.hasMore ? "finish" : "continue";
   }
 
+  /** The target has confirmed every piece. */
   private finish(p: number): void {
-    const { args, db, done, target } = this.plan;
+    const { args, db, target } = this.plan;
+    assert(this.sentBytes === 0, "a copy is renamed while a piece travels");
     const type = db.typeOf(p);
     const expiry = db.expiryOf(p);
     const ms = expiry === 0 ? 0 : Math.max(1, expiry - db.store.now);
     const numbers = [type.length(db, p), ms, Number(target.isReplacing)].map(String);
     this.add(["EVAL", FINISH, "1", args.buffer, this.copy, COUNTERS[type.name]!, ...numbers]);
-    this.send(() => done(SENT));
+    this.next = "none";
   }
 }

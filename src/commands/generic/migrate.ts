@@ -4,12 +4,10 @@
  */
 
 import type { Args } from "../../base/args.ts";
-import { tryClaim } from "../../base/working-memory.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/watch/migrating-keys.ts";
+import { freeKey, isKeyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { NOT_AN_INTEGER, OOM, oneLine, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
-import { requestBytes } from "../../protocol/request.ts";
 import {
   block,
   display,
@@ -28,12 +26,13 @@ import { KEY_ACCESS, KEY_RW, KeyList, keyFlagBitsOf } from "../core/key-specs.ts
 import type { Session } from "../core/session.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { soonUnderShard } from "../core/under-shard.ts";
-import { payloadOf } from "./dump.ts";
-import { goesInPieces, Pieces } from "./migrate-pieces.ts";
+import { Batch, type Held } from "./migrate-batch.ts";
+import { Pieces } from "./migrate-pieces.ts";
 
 const KEY = 3;
 const OPTIONS = 6;
 const DEFAULT_TIMEOUT_MS = 1000;
+const KEYS_PER_LOCK = 64;
 const FLAGS = ["RW", "access", "delete"] as const;
 const FLAG_BITS: number = keyFlagBitsOf(FLAGS) | KEY_ACCESS | KEY_RW;
 const NOT_WITH_KEYS =
@@ -50,9 +49,6 @@ type Options = {
   isReplacing: boolean;
   readonly auth: readonly Uint8Array[];
 };
-
-/** A key in flight, and the version sent. If `command` is null, it is sent in pieces. */
-type Sent = { readonly args: Args; readonly version: number; readonly command: Uint8Array | null };
 
 /** The one key of argument 3 or, where that is empty, those after KEYS. */
 function findKeys(args: Args, base: number, out: KeyList): void {
@@ -103,15 +99,20 @@ function readOptions(args: Args): Options | string {
 class Migration {
   private readonly session: Session;
   private readonly db: Database;
+  private readonly keys: Args;
   private readonly options: Options;
   private readonly answer: (write: (reply: Reply) => void) => void;
   /** The replication state when the migration began. */
   private readonly replication: Pick<ReplicationView, "primary" | "previousId">;
+  /** The held keys that are yet to be sent. */
+  private readonly batch: Batch;
   private error: string | null = null;
 
-  constructor(session: Session, db: Database, options: Options) {
+  constructor(session: Session, batch: Batch, options: Options) {
     this.session = session;
-    this.db = db;
+    this.db = batch.db;
+    this.keys = batch.keys;
+    this.batch = batch;
     this.options = options;
     this.answer = session.hold();
     const { previousId, primary } = session.server.replication;
@@ -122,49 +123,56 @@ class Migration {
    * Whether a key may still be moved. After a failover begins, its deletion would not reach the new
    * primary. The caller holds the shard lock.
    */
-  private mayMove({ buffer, slot }: Args): boolean {
+  private mayMove(i: number): boolean {
+    const { buffer, end, slot, start } = this.keys;
     const { cluster, replication, groups } = this.session.server;
     const { previousId, primary } = this.replication;
     const isPrimaryStill = replication.primary === null && replication.previousId === previousId;
     const isWritable =
       (primary !== null || isPrimaryStill) &&
       replication.failover === "no-failover" &&
-      (cluster === null || cluster.takesWrites(slot[1]!)) &&
-      (groups === null || groups.mayWrite(groups.groupOf(buffer, 0, buffer.length)));
+      (cluster === null || cluster.takesWrites(slot[i]!)) &&
+      (groups === null || groups.mayWrite(groups.groupOf(buffer, start[i]!, end[i]!)));
     if (!isWritable) this.error = DEMOTED;
     return isWritable;
   }
 
   /** The small keys go first, all at once; then the large ones, one after another. */
-  send(all: readonly Sent[]): void {
-    const { db, options } = this;
+  send(): void {
+    const { batch, db, options } = this;
     const { server } = this.session;
-    const small = all.filter(({ command }) => command !== null);
-    const later = all.filter(({ command }) => command === null);
-    const sent = small.length > 0 ? small : later.splice(0, 1);
-    const done = (found: PeerAnswer): void => this.done(sent, later, found);
-    const refused = (): void => this.sendWhole(sent[0]!, later);
-    const mayMove = (): boolean => this.mayMove(sent[0]!.args);
-    const commands = small.map(({ command }) => command!);
-    if (small.length > 0) server.services.peers.ask({ ...options, commands }, done);
-    else new Pieces({ ...sent[0]!, server, db, target: options, done, refused, mayMove }).begin();
+    const { commands, held } = batch.takeWhole();
+    if (held.length > 0) {
+      const request = { ...options, commands, replies: held.length };
+      server.services.peers.ask(request, (answer) => this.done(held, answer));
+      return;
+    }
+    const large = batch.inPieces.shift()!;
+    new Pieces({
+      server,
+      db,
+      args: this.keys.keep(large.i),
+      version: large.version,
+      target: options,
+      done: (answer) => this.done([large], answer),
+      refused: () => this.sendWhole(large),
+      mayMove: () => this.mayMove(large.i),
+    }).begin();
   }
 
   /** The fallback for a key that could not be sent in pieces. */
-  private sendWhole({ args }: Sent, again: Sent[]): void {
-    const { db, options, session } = this;
-    soonUnderShard(session.server, db.store.shardOf(args.slot[1]!), () => {
-      freeKey(db, args, 1);
-      const p = this.mayMove(args) ? db.find(args, 1) : 0;
-      const whole = p === 0 ? null : prepareWhole(db, args, 1, p, options, session);
-      if (whole !== null) again.push(whole);
-      else if (p !== 0) this.error = OOM;
-      session.server.services.peers.soon(() => this.end(again));
+  private sendWhole({ i }: Held): void {
+    const { batch, db, keys, options, session } = this;
+    soonUnderShard(session.server, db.store.shardOf(keys.slot[i]!), () => {
+      freeKey(db, keys, i);
+      const p = this.mayMove(i) ? db.find(keys, i) : 0;
+      if (p !== 0 && !batch.addWhole(i, p, options.isReplacing)) this.error = OOM;
+      session.server.services.peers.soon(() => this.end());
     });
   }
 
-  private done(sent: readonly Sent[], again: Sent[], { failed, lines }: PeerAnswer): void {
-    const { db, session } = this;
+  private done(sent: readonly Held[], { failed, lines }: PeerAnswer): void {
+    const { db, keys, session } = this;
     const refusal = lines.find((line) => line !== "+OK");
     if (refusal !== undefined) {
       this.error = `ERR Target instance replied with error: ${refusal.slice(1)}`;
@@ -172,37 +180,37 @@ class Migration {
       const where = failed === "connecting" ? "to the client" : "to target instance";
       this.error = `IOERR error or timeout ${failed} ${where}`;
     }
+    const shardOf = (n: number): number => db.store.shardOf(keys.slot[sent[n]!.i]!);
     let left = sent.length;
-    for (const [i, one] of sent.entries()) {
-      const isThere = lines[i] === "+OK";
-      soonUnderShard(session.server, db.store.shardOf(one.args.slot[1]!), () => {
-        this.letGo(one, isThere, again);
+    const release = (first: number, end: number): void =>
+      soonUnderShard(session.server, shardOf(first), () => {
+        for (let n = first; n < end; n++) this.release(sent[n]!, lines[n] === "+OK");
+        left -= end - first;
         // Defer the reply: it runs the client's next commands, which take their own locks.
-        if (--left === 0) session.server.services.peers.soon(() => this.end(again));
+        if (left === 0) session.server.services.peers.soon(() => this.end());
       });
+    for (let first = 0, end = 1; first < sent.length; first = end++) {
+      const most = Math.min(sent.length, first + KEYS_PER_LOCK);
+      while (end < most && shardOf(end) === shardOf(first)) end++;
+      release(first, end);
     }
   }
 
   /** The shard is locked. */
-  private letGo(one: Sent, isThere: boolean, again: Sent[]): void {
-    const { db, options, session } = this;
-    const version = freeKey(db, one.args, 1);
-    if (isThere && !options.isCopy && this.mayMove(one.args)) {
-      const p = db.find(one.args, 1);
-      if (p !== 0 && version === one.version) {
-        db.moveAway(one.args, 1, p);
-      } else if (p !== 0) {
-        // A writer that does not wait for migrating keys changed it, so the copy sent is stale.
-        const next = prepare(db, one.args, 1, p, { ...options, isReplacing: true }, session);
-        if (next !== null) again.push(next);
-      }
-    }
+  private release({ i, version }: Held, isThere: boolean): void {
+    const { batch, db, keys, options } = this;
+    const isUnchanged = freeKey(db, keys, i) === version;
+    const p = isThere && !options.isCopy && this.mayMove(i) ? db.find(keys, i) : 0;
+    if (p === 0) return;
+    if (isUnchanged) db.moveAway(keys, i, p);
+    // A writer that does not wait for migrating keys changed it, so the copy sent is stale.
+    else batch.add(i, p, true);
   }
 
-  private end(again: readonly Sent[]): void {
+  private end(): void {
     this.session.server.services.shards.resumeAll();
-    if (again.length > 0) {
-      this.send(again);
+    if (!this.batch.isEmpty) {
+      this.send();
       return;
     }
     this.answer((reply) => {
@@ -213,49 +221,7 @@ class Migration {
   }
 }
 
-/** Holds a key, to be sent whole or in pieces; null if out of memory. */
-function prepare(
-  db: Database,
-  args: Args,
-  i: number,
-  p: number,
-  options: Options,
-  session: Session,
-): Sent | null {
-  const { cluster } = session.server;
-  const slot = args.slot[i]!;
-  const isMigrating = cluster?.isOpen(slot) === true && cluster.isOfShard(slot);
-  if (!isMigrating || options.isCopy || !goesInPieces(db, p))
-    return prepareWhole(db, args, i, p, options, session);
-  const kept = args.keep(i);
-  const version = holdKey(db, kept, 1);
-  return version < 0 ? null : { args: kept, version, command: null };
-}
-
-/** Holds a key and builds the command that recreates it; null if out of memory. */
-function prepareWhole(
-  db: Database,
-  args: Args,
-  i: number,
-  p: number,
-  { isReplacing }: Options,
-  { server }: Session,
-): Sent | null {
-  const kept = args.keep(i);
-  const payload = payloadOf(db, p);
-  // The claim adds up the short payloads of many keys.
-  if (payload === null || !tryClaim(payload.length)) return null;
-  const expiry = db.expiryOf(p);
-  const leftMs = expiry === 0 ? 0 : Math.max(1, expiry - db.store.now);
-  const version = holdKey(db, kept, 1);
-  if (version < 0) return null;
-  const name = server.cluster === null ? "RESTORE" : "RESTORE-ASKING";
-  const words = [name, kept.buffer, String(leftMs), payload];
-  const command = requestBytes(isReplacing ? [...words, "REPLACE"] : words);
-  return { args: kept, version, command };
-}
-
-const keys = new KeyList();
+const found = new KeyList();
 
 function migrate(db: Database, args: Args, reply: Reply, session: Session): void {
   const options = readOptions(args);
@@ -267,24 +233,21 @@ function migrate(db: Database, args: Args, reply: Reply, session: Session): void
     reply.error(NOT_NESTED);
     return;
   }
-  const sent: Sent[] = [];
-  keys.clear();
-  findKeys(args, 0, keys);
-  for (let k = 0; k < keys.count; k++) {
-    const i = keys.at[k]!;
-    const p = db.findRead(args, i);
+  found.clear();
+  findKeys(args, 0, found);
+  const first = found.count === 0 ? args.count : found.at[0]!;
+  const keys = args.keepAll(first, first + found.count - 1);
+  const batch = new Batch(db, keys, session.server.cluster, options.isCopy);
+  for (let i = 0; i < keys.count; i++) {
+    const p = db.findRead(keys, i);
     // Other MIGRATEs have released these keys, so a key that is still migrating is a duplicate.
-    if (p === 0 || isKeyMigrating(db, args, i)) continue;
-    const one = prepare(db, args, i, p, options, session);
-    if (one === null) {
-      for (const { args: kept } of sent) freeKey(db, kept, 1);
-      reply.error(OOM);
-      return;
-    }
-    sent.push(one);
+    if (p === 0 || isKeyMigrating(db, keys, i) || batch.add(i, p, options.isReplacing)) continue;
+    batch.release();
+    reply.error(OOM);
+    return;
   }
-  if (sent.length === 0) reply.simple("NOKEY");
-  else new Migration(session, db, options).send(sent);
+  if (batch.isEmpty) reply.simple("NOKEY");
+  else new Migration(session, batch, options).send();
 }
 
 export const MIGRATE: CommandSpec = {
