@@ -237,6 +237,14 @@ export const PSETEX: CommandSpec = {
   },
 };
 
+/** A longer MSET may be the copy of a slot, whose table would otherwise grow several times. */
+const SIZED_WORDS_MIN = 32;
+
+function reserveSlot(db: Database, { count, slot }: Args): void {
+  for (let i = 3; i < count; i += 2) if (slot[i] !== slot[1]) return;
+  db.tables.reserveKeys(slot[1]!, count >> 1);
+}
+
 /** Sets all pairs. If out of memory, replies with an error and returns false. */
 function setPairsOrReply(db: Database, args: Args, reply: Reply): boolean {
   const { count } = args;
@@ -247,6 +255,7 @@ function setPairsOrReply(db: Database, args: Args, reply: Reply): boolean {
       return false;
     }
     db.changes.key("set", args, i);
+    if (i === 1 && count > SIZED_WORDS_MIN) reserveSlot(db, args);
   }
   return true;
 }
