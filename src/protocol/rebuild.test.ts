@@ -111,3 +111,47 @@ for (const cut of [7, 1 << 30]) {
     if (cut > writer.length) assert.ok(commands.length < 620, `${commands.length} commands`);
   });
 }
+
+const LARGE = 5000;
+const ADDERS: Readonly<Record<string, (name: string, n: number) => string[]>> = {
+  HSET: (name, n) => [name, n % 2 ? String(n) : name],
+  SADD: (name) => [name],
+  ZADD: (name, n) => [String(n / 8), name],
+};
+const NAMES: Readonly<Record<string, (n: number) => string>> = {
+  numbers: String,
+  "some long names": (n) => String(n).padEnd(n % 499 === 0 ? 140_000 : n % 90, "x"),
+};
+
+function commandsOf(from: TestStore, cut: number): string[][] {
+  const writer = new RdbWriter();
+  saveAll(from.store, writer, () => {});
+  const rebuilder = new Rebuilder();
+  for (let at = 0; at < writer.length; at += cut)
+    rebuilder.push(writer.bytes.subarray(at, Math.min(at + cut, writer.length)));
+  const reader = new FrameReader();
+  reader.push(Buffer.from(rebuilder.commands.bytes.subarray(0, rebuilder.commands.length)));
+  const commands: string[][] = [];
+  for (let frame = reader.next(); frame !== undefined; frame = reader.next())
+    commands.push(textsOf(frame.reply));
+  return commands.slice(1);
+}
+
+for (const [add, wordsOf] of Object.entries(ADDERS)) {
+  for (const [names, nameOf] of Object.entries(NAMES)) {
+    test(`a large value of ${add} with ${names} begins with its final size`, () => {
+      const [from, to] = [0, 1].map(() => new TestStore({ commands: COMMANDS, shards: 4 })) as [
+        TestStore,
+        TestStore,
+      ];
+      const words = Array.from({ length: LARGE }, (_, n) => wordsOf(nameOf(n), n));
+      from.call(add, "k", ...words.flat());
+      const commands = commandsOf(from, 13);
+      assert.deepEqual(commands, commandsOf(from, 1 << 30));
+      if (nameOf === String) assert.equal(commands[0]![0], "RESTORE");
+      for (const command of commands) assert.doesNotMatch(to.call(...command), /^-/);
+      assert.equal(to.call("DEBUG", "DIGEST"), from.call("DEBUG", "DIGEST"));
+      to.check();
+    });
+  }
+}

@@ -5,6 +5,7 @@
  *
  *   string                              SET, or MSET for several of one slot
  *   list; large set, sorted set, hash   RPUSH, SADD, ZADD, HSET and HPEXPIREAT, in pieces
+ *   very large set, sorted set, hash    the same, after a RESTORE that tells the final size
  *   packed value, short stream, JSON    RESTORE
  *   long stream                         RESTORE of its groups alone, XADD, XSETID
  *
@@ -21,6 +22,7 @@ import { int64, int64ToNumber } from "../base/int64.ts";
 import { type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import { RDB_VERSION_DEFAULT } from "../limits.ts";
 import { DATABASE, EXPIRY_MS, RESIZE, versionOfType } from "../rdb/file.ts";
+import { writeFinalSize } from "../rdb/final-size.ts";
 import { RdbReader } from "../rdb/reader.ts";
 import { skipValue } from "../rdb/value-extent.ts";
 import { RdbWriter } from "../rdb/writer.ts";
@@ -56,6 +58,11 @@ const TIME_BYTES = 8;
 /** A piece ends with this many elements, or once it has this many bytes. */
 const PIECE_ELEMENTS = 256;
 const PIECE_BYTES = 1 << 15;
+/** A value with more elements begins with a RESTORE, so that the receiver can size its table. */
+const UNSIZED_ELEMENTS_MAX = 4096;
+/** The limits of that RESTORE. By default, either one is too much for a packed value. */
+const FIRST_ELEMENTS = 1024;
+const FIRST_BYTES = 1 << 17;
 const WHOLE_BLOCKS_MAX = 16;
 /** The numbers of a saved stream that are 0 without entries: blocks, length and three IDs. */
 const EMPTY_COUNTS = 8;
@@ -254,30 +261,67 @@ export class Rebuilder {
   }
 
   private *pieces(type: number): Parsing {
-    if (type === SET) yield* this.elements("SADD", 1, readMember);
-    else if (type === HASH) yield* this.elements("HSET", 2, readField);
-    else if (type === SORTED_SET) yield* this.elements("ZADD", 2, readScored);
+    if (type === SET) yield* this.elements(type, "SADD", 1, readMember);
+    else if (type === HASH) yield* this.elements(type, "HSET", 2, readField);
+    else if (type === SORTED_SET) yield* this.elements(type, "ZADD", 2, readScored);
     else if (type === TIMED_HASH || type === TIMED_HASH_OF_VALKEY) yield* this.timedFields(type);
     else if (type === LIST) yield* this.listNodes();
     else yield* this.stream(type);
   }
 
-  private *elements(name: string, width: number, read: typeof readMember): Parsing {
-    const { piece } = this;
-    let inPiece = 0;
-    for (let left = yield* this.read(count); left > 0;) {
-      const before = piece.length;
-      read(this.next, piece);
-      if (!this.took()) {
-        piece.length = before;
+  private *elements(type: number, name: string, width: number, read: typeof readMember): Parsing {
+    let left = yield* this.read(count);
+    if (left > UNSIZED_ELEMENTS_MAX) left -= yield* this.firstElements(type, left);
+    for (let inPiece = 0; left > 0;) {
+      const wanted = Math.min(left, PIECE_ELEMENTS - inPiece);
+      const got = this.readElements(read, wanted);
+      left -= got;
+      inPiece += got;
+      if (got < wanted && this.piece.length < PIECE_BYTES) {
         yield;
         continue;
       }
-      left--;
-      if (++inPiece < PIECE_ELEMENTS && piece.length < PIECE_BYTES && left > 0) continue;
       this.endPiece(name, inPiece * width);
       inPiece = 0;
     }
+  }
+
+  /** Adds up to `most` elements to the piece, until it is full or the input ends. */
+  private readElements(read: typeof readMember, most: number): number {
+    const { next: from, piece } = this;
+    let got = 0;
+    for (; got < most && piece.length < PIECE_BYTES; got++) {
+      const before = piece.length;
+      read(from, piece);
+      if (this.took()) continue;
+      piece.length = before;
+      break;
+    }
+    return got;
+  }
+
+  /** Restores the first of `size` elements, up to a long one, and returns how many. */
+  private *firstElements(type: number, size: number): Parsing<number> {
+    const skip = (from: RdbReader): boolean => {
+      for (let strings = type === HASH ? 2 : 1; strings > 0; strings--) {
+        if (from.peekLength() > FIRST_BYTES) return false;
+        from.skipString();
+      }
+      if (type === SORTED_SET) from.double();
+      return true;
+    };
+    this.valueAt = this.at;
+    let got = 0;
+    for (let bytes = 0; got < FIRST_ELEMENTS && bytes < FIRST_BYTES; got++) {
+      if (!(yield* this.read(skip))) {
+        this.at = this.valueAt + bytes;
+        break;
+      }
+      bytes = this.at - this.valueAt;
+    }
+    if (got > 0) this.restore(type, [got], size);
+    this.valueAt = -1;
+    return got;
   }
 
   private *timedFields(type: number): Parsing {
@@ -319,12 +363,13 @@ export class Rebuilder {
   }
 
   /** Restores the input from `valueAt` on, with these numbers in front of it. */
-  private restore(type: number, front: readonly number[] = NO_NUMBERS): void {
+  private restore(type: number, front: readonly number[] = NO_NUMBERS, finalSize = 0): void {
     const { payload } = this;
     payload.byte(type);
     for (const number of front) payload.count(number);
     payload.raw(this.input.bytes, this.valueAt, this.at);
-    payload.raw(this.appendix, 0, this.appendix.length);
+    if (finalSize > 0) writeFinalSize(payload, finalSize);
+    else payload.raw(this.appendix, 0, this.appendix.length);
     payload.footer(Math.max(RDB_VERSION_DEFAULT, versionOfType(type)));
     this.valueAt = -1;
     this.aboutKey("RESTORE", 2).integer(0);

@@ -128,7 +128,7 @@ test("MIGRATE sends large values in pieces that redis-server puts together", NEE
   const nodes = [await startNode("ours", FOR_REDIS_7_0), await startNode("theirs")] as const;
   await joinCluster(nodes, ["1 16383", "0 0"]);
   const [from, to] = [await nodes[0].connect(), await nodes[1].connect()];
-  await from.pipeline(everyType("{foo}", 3000, 2100));
+  await from.pipeline(everyType("{foo}", 5000, 2100));
   const keys = ["hash", "list", "set", "zset", "stream"].map((name) => `{foo}${name}`);
   const before = await say(from, "DEBUG", "DIGEST-VALUE", ...keys);
   await say(to, "CLUSTER", "SETSLOT", 12182, "IMPORTING", await ask(nodes[0], "CLUSTER MYID"));
@@ -136,7 +136,7 @@ test("MIGRATE sends large values in pieces that redis-server puts together", NEE
   await to.pipeline([["ASKING"], ["SET", "{foo}set", "in the way"]]);
   const migrate = ["MIGRATE", "127.0.0.1", nodes[1].port, "", 0, 60_000];
   assert.match(await say(from, ...migrate, "KEYS", ...keys), /BUSYKEY/);
-  assert.equal(await say(from, "SCARD", "{foo}set"), ":3000");
+  assert.equal(await say(from, "SCARD", "{foo}set"), ":5000");
   const [moved, gone] = await Promise.all([
     say(from, ...migrate, "REPLACE", "KEYS", ...keys),
     say(from, "EXISTS", ...keys),

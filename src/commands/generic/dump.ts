@@ -4,7 +4,7 @@
  *   u8 type | value | u16 RDB version | u64 CRC64 of all before it      little-endian
  *
  * Redis does not mind bytes between the value and the version. Payloads that go straight to another
- * server have an appendix there, with what the version cannot hold.
+ * server have an appendix there, with what the version cannot hold or a hint (rdb/final-size.ts).
  */
 
 import type { Args } from "../../base/args.ts";
@@ -226,7 +226,7 @@ function loadOrReply(db: Database, args: Args, reply: Reply): boolean {
   reader.releaseText(db.store.budget);
   if (outcome === LOADED) {
     const left = end - FOOTER_BYTES - reader.at;
-    if (left > 0) type!.loadAppendix?.(db, loaded.block, reader, left);
+    if (left > 0) type!.loadAppendix?.(db, loaded.block, reader, left, shard);
     return true;
   }
   dropLoaded(db, shard, loaded);

@@ -6,6 +6,7 @@ import { Digest } from "../../keyspace/digest.ts";
 import { entryBlock, unlinkBlock } from "../../keyspace/values/big-entry.ts";
 import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
 import { V_TABLE, valueWord } from "../../keyspace/values/large-value.ts";
+import { presize } from "../../keyspace/values/presize.ts";
 import { HASH, HASH_PACK, HASH_PACK_TIMED } from "../../structures/record.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
 import { expireFields } from "./field-expiry.ts";
@@ -53,6 +54,7 @@ export const HASH_TYPE: ValueType = {
   save: saveHash,
   saveElement: saveField,
   load: loadHash,
+  loadAppendix: presize,
   due: earliestField,
   expire: expireFields,
   moveWalks: [MOVE_TABLE_AND_ELEMENTS],

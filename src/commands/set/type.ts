@@ -2,6 +2,7 @@ import { MOVE_TABLE_AND_ELEMENTS } from "../../keyspace/compaction/value-moves.t
 import type { ValueType } from "../../keyspace/database.ts";
 import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
 import { V_COUNT, valueWord } from "../../keyspace/values/large-value.ts";
+import { presize } from "../../keyspace/values/presize.ts";
 import { SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { makeLarge } from "./build.ts";
 import { Member } from "./member.ts";
@@ -30,6 +31,7 @@ export const SET_TYPE: ValueType = {
   save: saveSet,
   saveElement: saveMember,
   load: loadSet,
+  loadAppendix: presize,
   digest(db, p, into) {
     into.mix(TYPE_NUMBER);
     members.begin(db, p);

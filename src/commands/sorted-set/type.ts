@@ -5,6 +5,7 @@ import type { ValueType } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
 import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
 import { setValueWord, V_COUNT, V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
+import { presize } from "../../keyspace/values/presize.ts";
 import { ZSET, ZSET_PACK } from "../../structures/record.ts";
 import { Member } from "../set/member.ts";
 import { copyLarge } from "./large-sorted-set.ts";
@@ -34,6 +35,7 @@ export const SORTED_SET_TYPE: ValueType = {
   save: saveSortedSet,
   saveRange: saveMembers,
   load: loadSortedSet,
+  loadAppendix: presize,
   digest(db, p, into) {
     into.mix(TYPE_NUMBER);
     members.begin(db, p);
