@@ -84,6 +84,19 @@ describe("MIGRATE between servers by themselves", needs("redis-server"), () => {
     assert.ok(replies.includes("0 a true expires"));
   });
 
+  test("a batch moves every key except the one that the target has", async () => {
+    const others = Array.from({ length: 150 }, (_, n) => `{a}${n}`);
+    const replies = await same(
+      `MSET a 1 b 2 c 3 ${others.map((key) => `${key} ${"x".repeat(250)}`).join(" ")}`,
+      "MIGRATE TARGET b 0 5000 COPY AUTH secret",
+      `MIGRATE TARGET EMPTY 0 5000 AUTH secret KEYS a nokey b ${others.join(" ")} c`,
+      "KEYS *",
+      "MIGRATE TARGET EMPTY 0 5000 AUTH secret KEYS",
+    );
+    assert.match(replies[2]!, /BUSYKEY/);
+    assert.ok(replies.includes("0 c true -1"));
+  });
+
   test("a stream with a consumer that has never read arrives", async () => {
     const replies = await same(
       "XGROUP CREATE a group $ MKSTREAM",

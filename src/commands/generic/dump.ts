@@ -109,7 +109,7 @@ export function lendPayload(db: Database, p: number): Uint8Array | null {
   return bytes.subarray(0, length);
 }
 
-/** Like `lendPayload`, for a payload that is kept. The writer does not reuse a long one's buffer. */
+/** Like `lendPayload`, for a payload that is kept. A long one has its buffer to itself. */
 export function payloadOf(db: Database, p: number): Uint8Array | null {
   const payload = lendPayload(db, p);
   return payload !== null && payload.length <= KEPT_BYTES ? payload.slice() : payload;

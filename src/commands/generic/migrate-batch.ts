@@ -69,13 +69,17 @@ export class Batch {
     text.integer(expiry === 0 ? 0 : Math.max(1, expiry - db.store.now));
     text.word(payload, 0, payload.length);
     if (isReplacing) text.text("REPLACE");
-    if (text.length >= PART_BYTES) this.parts.push(...text.take());
+    if (text.length >= PART_BYTES) this.cut();
     return true;
+  }
+
+  private cut(): void {
+    for (const part of this.text.take()) this.parts.push(part);
   }
 
   /** Hands over the keys that go whole, which stay held, and their commands in the same order. */
   takeWhole(): { readonly held: readonly Held[]; readonly commands: readonly Uint8Array[] } {
-    if (this.text.length > 0) this.parts.push(...this.text.take());
+    if (this.text.length > 0) this.cut();
     return { held: this.whole.splice(0), commands: this.parts.splice(0) };
   }
 
