@@ -112,6 +112,10 @@ export class Steps {
     // Redis tracks the key again after such a read has waited, and we do not.
     if (this.#isExact && state.tracking === "ON" && drawn[0] === "XREAD")
       return this.next(isBlocked);
+    // We invalidate after a swap, and Redis 8.8 does not: see `fixed-upstream.test.ts`.
+    const isTracked = this.#states.some(({ tracking }) => tracking === "ON");
+    if (this.#isExact && isTracked && drawn[0]!.toUpperCase() === "SWAPDB")
+      return this.next(isBlocked);
     const calls = [this.#placed(client, drawn)];
     // Other keys are soon overwritten, but a counter shows for good that a write was not copied.
     if (!mayBlock && random.chance(this.#counting))

@@ -189,4 +189,10 @@ XDELEX s DELREF IDS 1 1-1
 XACKDEL s g KEEPREF IDS 2 3-1 4-1
 XPENDING s g
 XRANGE s - +
+
+# An entry that its only group acknowledges is deleted.
+${PENDING}
+XACKDEL s g ACKED IDS 1 1-1
+XPENDING s g
+XRANGE s - +
 `;
