@@ -64,16 +64,21 @@ class GroupHandOver {
     else done(refusal);
   }
 
-  /** A member looks at its data with one heartbeat, and reports that with the next. */
+  /**
+   * A member looks at its data with one heartbeat, and reports that with the next. One that has
+   * reported a copy already is merely behind, and waiting would not help it.
+   */
   private get mayHearOfCopy(): boolean {
     const { absence, clock } = this.parts;
     const { election, isHeld, parts } = this.group;
     const waitMs = Math.min(REPORT_HEARTBEATS * parts.settings.heartbeatMs, this.limitMs / 2);
-    const isLinked = (id: string): boolean => absence(id) === null && election.isAlive(id);
-    const mayTakeOver = ([id, { isEligible }]: [string, { isEligible: boolean }]): boolean =>
-      isLinked(id) && (isEligible || this.group.isNamed(id));
-    const isInTime = clock.monotonicMs() - this.startMs < waitMs;
-    return isHeld && isInTime && election.peers.entries().some(mayTakeOver);
+    if (!isHeld || clock.monotonicMs() - this.startMs >= waitMs) return false;
+    const { generation } = this.group.rank();
+    return election.peers.entries().some(([id, { isEligible, rank }]) => {
+      const isLinked = absence(id) === null && election.isAlive(id);
+      const hasCopy = isEligible && rank.generation === generation;
+      return isLinked && !hasCopy && (isEligible || this.group.isNamed(id));
+    });
   }
 
   private start(transfers: Transfers): string | null {
