@@ -63,7 +63,7 @@ test("planted: a reply that does not wait for the file", async (t) => {
   await assertFound(t, "journal", 2, /is lost/);
 });
 
-for (const [world, seed] of Object.entries({ "cluster-storm": 22, "quorum-storm": 27 })) {
+for (const [world, seed] of Object.entries({ "cluster-storm": 18, "quorum-storm": 27 })) {
   test(`planted: a loader that empties the incremental AOF, in ${world}`, async (t) => {
     const { load } = AppendOnly.prototype;
     plant(t, AppendOnly.prototype, "load", function (this: AppendOnly, done: Done) {
@@ -85,7 +85,7 @@ test("planted: a failed sync that is tried again", async (t) => {
 
 test("planted: a primary that keeps its role with a hung disk", async (t) => {
   plant(t, DiskWatch.prototype, "tick", () => {});
-  await assertFound(t, "outages", 16, /no write while/);
+  await assertFound(t, "outages", 2, /no write while/);
 });
 
 test("planted: a short lease that outlasts its promise", async (t) => {
@@ -94,17 +94,17 @@ test("planted: a short lease that outlasts its promise", async (t) => {
     Reflect.set(this, "shortLengthMs", 2000);
     return beat.call(this, sentMs, mayBeShort);
   });
-  await assertFound(t, "quorum-crashes", 1, /two writers/);
+  await assertFound(t, "quorum-crashes", 2, /two writers/);
 });
 
 test("planted: an election that gives up any amount", async (t) => {
   plant(t, PrimaryTrail.prototype, "isBelowFloor", () => false);
-  await assertFound(t, "outages", 12, /behind its primary/);
+  await assertFound(t, "outages", 3, /behind its primary/);
 });
 
 test("planted: snapshots of any age that replace a missing primary", async (t) => {
   plant(t, PersistentMembers.prototype, "has", () => false);
-  await assertFound(t, "quorum-storm", 24, /behind its primary/);
+  await assertFound(t, "quorum-storm", 46, /behind its primary/);
 });
 
 test("planted: an expiry that is logged in front of its transaction", async (t) => {
@@ -147,7 +147,7 @@ test("planted: members that do not compare their data", async (t) => {
 
 test("planted: a replica that drops what a slow read has held up", async (t) => {
   plant(t, StreamApplier.prototype, "whenApplied", (done: () => void) => done());
-  await assertFound(t, "cluster", 185, /is lost/);
+  await assertFound(t, "cluster", 84, /is lost/);
 });
 
 test("planted: a flush that ends the snapshot under way", async (t) => {
