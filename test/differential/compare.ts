@@ -127,16 +127,6 @@ export const rules: readonly Rule[] = [
     same: byText((reply) => [show(reply).replace(/\] :\d+ :/g, "] :n :")]),
   },
   {
-    command: /^XDELEX .* ACKED\b/,
-    reason: "Redis 8.8 answers 2 for a missing entry; `fixed-upstream.test.ts` has both cases",
-    same: orInPlaceOfTwo(":-1"),
-  },
-  {
-    command: /^XACKDEL .* ACKED\b/,
-    reason: "as XDELEX, for an entry that is deleted but pending",
-    same: orInPlaceOfTwo(":1"),
-  },
-  {
     command: /^HP?(TTL|EXPIRETIME) /,
     reason: "the clock runs on between the two calls",
     same: (oracle, ours) =>
@@ -343,20 +333,6 @@ export function ruleFor(commandLine: string): Rule | undefined {
 function byText(texts: (reply: Reply) => string[]): Rule["same"] {
   return (oracle, ours) =>
     withError(oracle.reply, ours.reply, () => same(texts(oracle.reply), texts(ours.reply)));
-}
-
-/** The replies are equal, except that an item may be `fixed` where that of Redis is 2. */
-function orInPlaceOfTwo(fixed: string): Rule["same"] {
-  return (oracle, ours) =>
-    withError(oracle.reply, ours.reply, () => {
-      const theirs = itemsOf(oracle.reply).map(show);
-      const own = itemsOf(ours.reply).map(show);
-      const isFixed = (i: number): boolean => theirs[i] === ":2" && own[i] === fixed;
-      return same(
-        theirs,
-        own.map((item, i) => (isFixed(i) ? ":2" : item)),
-      );
-    });
 }
 
 /** Beyond it a time in milliseconds has no exact double: just below 2^63 the next is 2^10 away. */

@@ -7,6 +7,7 @@ import type { RespClient } from "../support/resp.ts";
 import { integerOf, type Reply, show, textsOf } from "../support/resp-parser.ts";
 import { allowed } from "./allowlist.ts";
 import { ruleFor } from "./compare.ts";
+import { differsByFix } from "./fixed-replies.ts";
 import type { Step } from "./script.ts";
 
 export type Pair = { redis: RespClient; ours: RespClient };
@@ -45,6 +46,7 @@ export function isSame(command: readonly string[], redis: Reply, ours: Reply): b
     const unit = ms === "P" ? 1 : 1000;
     return sameExpiry(integerOf(redis) * unit, integerOf(ours) * unit);
   }
+  if (differsByFix(line, redis, ours)) return true;
   const rest = { addresses: [], spans: [] };
   if (ruleFor(line)?.same({ reply: redis, ...rest }, { reply: ours, ...rest }) === true) {
     return true;

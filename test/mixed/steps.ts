@@ -6,6 +6,7 @@ import type { Command } from "../../src/commands/core/command.ts";
 import { parseCall, WriteCalls } from "../../src/journal/replay/test-write-calls.ts";
 import { indexCall } from "../chaos/indexes.ts";
 import { ruleFor } from "../differential/compare.ts";
+import { fixedReply } from "../differential/fixed-replies.ts";
 import { Calls, DATA_COMMANDS } from "../fuzz/calls.ts";
 import { isComparable } from "../fuzz/comparable.ts";
 import type { Random } from "../support/random.ts";
@@ -195,7 +196,8 @@ export class Steps {
       const words = this.#random.pick(this.#calls)(client) as string[];
       // Anybody may be blocked by the time that it runs.
       if (this.#hasNoOrder(words, () => true)) continue;
-      if (!this.#isExact || ruleFor(words.join(" ").toUpperCase()) === undefined)
+      const line = words.join(" ").toUpperCase();
+      if (!this.#isExact || (ruleFor(line) ?? fixedReply(line)) === undefined)
         return this.#placed(client, words, prefix);
     }
   }
