@@ -79,6 +79,8 @@ const NAMES = [
   "stall",
   /** An index into `LOSSES`. The main thread writes it. */
   "loss",
+  /** With scopes: Unix ms of the last request that could see what other owners send. */
+  "streams_needed_at",
 ] as const;
 
 /**

@@ -63,9 +63,20 @@ test("an interruption resumes the link, and outlasts the next tick", () => {
   assert.deepEqual([stream(), stream()], [500, STARTING]);
 });
 
-test("after a restart the event loop reads 32 KiB, and batching needs no tick", () => {
+test("a read ahead empties the socket, and batching goes on", () => {
   const { batches, send, socket } = setUp();
-  batches.restart();
+  send(200);
+  batches.readAhead();
+  assert.deepEqual([socket.unread, socket.isPaused], [0, true]);
+  // Only the event loop can tell an empty socket from a closed one.
+  batches.readAhead();
+  assert.equal(socket.isPaused, false);
+});
+
+test("after a backlog the event loop reads 32 KiB, and batching needs no tick", () => {
+  const { batches, send, socket } = setUp();
+  send(65536);
+  batches.readAhead();
   for (let n = 0; n < 32; n++) {
     assert.equal(socket.isPaused, false);
     send(1024);
@@ -85,7 +96,8 @@ test("the event loop takes over after a large read, and after an empty one", () 
 test("a timer does not overtake what the event loop has read since it was set", () => {
   const { batches, send, socket, timers } = setUp();
   const old = timers.pop()!;
-  batches.restart();
+  send(65536);
+  batches.readAhead();
   for (let n = 0; n < 32; n++) send(1024);
   send(200);
   old();

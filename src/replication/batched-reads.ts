@@ -3,8 +3,8 @@
  * commands at a time, and waking up for them costs a replica more than running them.
  *
  * The bytes wait in this machine's kernel, and only while no client needs them. Batching stops when
- * the primary needs an acknowledgement, at the tick after a client's request, and while the socket
- * is being emptied.
+ * the primary needs an acknowledgement, at the tick after a request that could see the stream, and
+ * while the socket has a backlog.
  */
 
 const BATCH_MS = 4;
@@ -73,8 +73,13 @@ export class BatchedReads {
     this.nextRead = null;
   }
 
+  /** Does the timer's read now. If that leaves a backlog, the event loop takes over. */
+  readAhead(): void {
+    if (this.nextRead !== null && !this.link.readNow()) this.resume();
+  }
+
   /** Stops batching until another LEAD_BYTES have arrived, so the event loop empties the socket. */
-  restart(): void {
+  private restart(): void {
     this.resume();
     this.leadBytes = LEAD_BYTES;
   }
@@ -86,8 +91,8 @@ export class BatchedReads {
   }
 
   /**
-   * Stops batching if the stream has slowed down or a client is active. `clientReads` is a counter
-   * that changes whenever a client sends a request.
+   * Stops batching if the stream has slowed down or a client is active. `clientReads` changes
+   * with each request that could see the stream.
    */
   tick(nowMs: number, clientReads: number): void {
     const isDense = this.bytes > DENSE_BYTES_PER_MS * (nowMs - this.tickMs);

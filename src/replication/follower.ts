@@ -152,7 +152,7 @@ export class Follower implements UpstreamHost {
     this.backoff = new Backoff(parts.context.config);
     this.dialer = new PeerDialer(parts);
     this.host = host;
-    this.socketDrain = new SocketDrain(parts, () => this.batches?.restart());
+    this.socketDrain = new SocketDrain(parts, () => this.batches?.readAhead());
     this.acknowledgeSoon = this.socketDrain.deferring(() => this.sendOffset());
   }
 

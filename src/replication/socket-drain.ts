@@ -20,7 +20,7 @@ export class SocketDrain {
   private bytes = 0;
   private lastBytes = 0;
 
-  /** `beforePoll` must ensure that the next poll reads the socket. */
+  /** `beforePoll` must read the socket, or ensure that the next poll does. */
   constructor(parts: JournalDeps, beforePoll: () => void = () => {}) {
     this.parts = parts;
     this.beforePoll = beforePoll;

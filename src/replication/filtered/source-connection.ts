@@ -42,7 +42,7 @@ export class SourceConnection {
     this.parts = parts;
     this.host = host;
     this.backoff = new Backoff(parts.context.config);
-    this.socketDrain = new SocketDrain(parts, () => this.batches?.restart());
+    this.socketDrain = new SocketDrain(parts, () => this.batches?.readAhead());
     this.dialer = new PeerDialer(parts);
   }
 
@@ -61,9 +61,9 @@ export class SourceConnection {
 
   /** With `isBusy`, frames are still waiting to be applied, so a new link must wait too. */
   tick(isBusy: boolean): void {
-    const { gate, stats } = this.parts.context;
+    const { gate, replicationStatus } = this.parts.context;
     const isLoading = (gate.reasons & LOADING) !== 0;
-    this.batches?.tick(this.nowMs, stats.sum("reads_processed"));
+    this.batches?.tick(this.nowMs, replicationStatus.get("streams_needed_at"));
     if (isBusy) this.heardMs = this.nowMs;
     else if (this.link === null && this.stopConnecting === null) {
       if (this.silenceMs >= this.backoff.waitMs && !isLoading) this.connect();

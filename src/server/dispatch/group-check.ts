@@ -6,7 +6,7 @@ import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/core/co
 import { FLAG_READONLY, FLAG_WRITE } from "../../commands/core/flags.ts";
 import { KEY_RO, KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
-import { type GroupMap, type GroupRow, PRIMARY_GROUP } from "../../topology/group-map.ts";
+import { type GroupRow, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import type { ThreadContext } from "../context.ts";
 import { usesData } from "./sync-guard.ts";
 
@@ -53,7 +53,7 @@ function refusalOfOne(
   command: Command,
   args: Args,
 ): string | null {
-  const refusal = refusalOfOwners(context.groups!, session, command, args);
+  const refusal = refusalOfOwners(context, session, command, args);
   if (refusal !== null && session.isHttp) return context.groups!.namingPrimary(refusal);
   const isGuarded = refusal === null && context.syncGuard.hasScopes && usesData(command);
   return isGuarded ? refusalOfSync(context, command, args) : refusal;
@@ -82,23 +82,38 @@ function refusalOfSync(context: ThreadContext, command: Command, args: Args): st
   return refusal;
 }
 
+/** Whether a client has needed the streams from other owners in this millisecond. */
+function hasNeededStreams({ replicationStatus, store }: ThreadContext): boolean {
+  return replicationStatus.get("streams_needed_at") === store.clock.unixMs;
+}
+
+/** Those streams are read in batches only while no client needs them. */
+function needStreams(context: ThreadContext): void {
+  if (hasNeededStreams(context)) return;
+  context.replicationStatus.set("streams_needed_at", context.store.clock.unixMs);
+}
+
 function refusalOfOwners(
-  groups: GroupMap,
+  context: ThreadContext,
   session: Session,
   command: Command,
   args: Args,
 ): string | null {
+  const groups = context.groups!;
   const { flagBits } = command;
   const isWrite = (flagBits & FLAG_WRITE) !== 0;
   const { mustFinish } = session.server;
   if (!groups.isDivided) return isWrite ? groups.admit(PRIMARY_GROUP, mustFinish) : null;
+  const looksFurther = command.hasKeys ? command.traits.readsByPattern : usesData(command);
+  if (looksFurther || command.spec.group === "pubsub") needStreams(context);
   if (command.hasKeys) {
     const mayWrite =
       isWrite || (command.locks === LOCKS_SCRIPT && (flagBits & FLAG_READONLY) === 0);
-    if (!mayWrite && session.server.replication.tornGroups.length === 0) return null;
+    const isWhole = session.server.replication.tornGroups.length === 0;
+    if (!mayWrite && isWhole && hasNeededStreams(context)) return null;
     keys.clear();
     command.keyPositions(args, keys);
-    return refusalOfKeys(groups, session, command, args, mayWrite);
+    return refusalOfKeys(context, session, command, args, mayWrite);
   }
   if (!isWrite) return null;
   if (command.spec.writes !== "all keys") return groups.admit(PRIMARY_GROUP, mustFinish);
@@ -107,12 +122,13 @@ function refusalOfOwners(
 }
 
 function refusalOfKeys(
-  groups: GroupMap,
+  context: ThreadContext,
   session: Session,
   command: Command,
   args: Args,
   mayWrite: boolean,
 ): string | null {
+  const groups = context.groups!;
   const { rows } = groups.view;
   let written = -1;
   let isTorn = false;
@@ -121,6 +137,7 @@ function refusalOfKeys(
     const i = keys.at[k]!;
     const group = groups.groupOf(args.source(i), args.start[i]!, args.end[i]!);
     isTorn ||= session.server.replication.tornGroups.includes(group);
+    if (!rows[group]!.isOpen) needStreams(context);
     if (!mayWrite || !changesKey(command, keys.flags[k]!) || group === written) continue;
     if (written >= 0 && !isSameOwner(rows[group]!, rows[written]!)) return CROSSSCOPE;
     written = group;
