@@ -60,23 +60,66 @@ test("its callers move, however they call, and other callers stay", needsOurs(),
   assert.notEqual(await threadOf(other), 0);
 });
 
-test("an older client that cannot move is closed before its call runs", needsOurs(), async (t) => {
+test("older clients take their transactions and watches along", needsOurs(), async (t) => {
   const { admin, far, load } = await start(t);
-  const [watcher, queuer] = [await far(), await far()];
-  await watcher.call("WATCH", "w");
-  await queuer.pipeline([["MULTI"], ["INCR", "n"]]);
+  const [loader, queuer, watcher, loser] = [await far(), await far(), await far(), await far()];
+  const long = "x".repeat(300_000);
+  await queuer.pipeline([
+    ["MULTI"],
+    ["SET", "long", long],
+    ["FCALL", "id", 0],
+    ["MSET", "a", 1, "b", 2],
+  ]);
+  await watcher.call("WATCH", "kept");
+  await loser.call("WATCH", "changed");
+  await admin.call("SET", "changed", 1);
+  const call = async (client: RespClient, ...before: string[][]): Promise<string> => {
+    const replies = await client.pipeline([["MULTI"], ...before, ["FCALL", "id", 0], ["EXEC"]]);
+    return show(replies.at(-1)!.reply);
+  };
+  assert.match(await call(loader, ["FUNCTION", "LOAD", COUNTER]), /:1\]$/);
+  assert.equal(await say(queuer, "EXEC"), "*[+OK :2 +OK]");
+  assert.equal(await call(watcher), "*[:3]");
+  assert.doesNotMatch(await call(loser), /:4/);
+  assert.equal(await say(admin, "STRLEN", "long"), `:${long.length}`);
+  assert.equal(await say(admin, "EXISTS", "a", "b"), ":2");
+  assert.match(await say(admin, "INFO", "clients"), /total_watched_keys:0/);
+  await load(PLAIN);
+  assert.equal(await say(admin, "FCALL", "id", 0), ":4");
+});
+
+test("an older client that tracks keys goes on doing so", needsOurs(), async (t) => {
+  const { admin, far, load, server } = await start(t);
+  const [tracker, target] = [await far(), await server.connect()];
+  const id = (await say(target, "CLIENT", "ID")).slice(1);
+  await target.call("SUBSCRIBE", "__redis__:invalidate");
+  await tracker.pipeline([
+    ["CLIENT", "TRACKING", "ON", "REDIRECT", id],
+    ["GET", "before"],
+  ]);
   await load(COUNTER);
-  await assert.rejects(watcher.call("FCALL", "id", 0));
-  await queuer.call("FCALL", "id", 0);
-  await assert.rejects(queuer.call("EXEC"));
-  assert.deepEqual(
-    [await say(admin, "FCALL", "id", 0), await say(admin, "EXISTS", "n")],
-    [":1", ":0"],
-  );
-  await admin.call("FUNCTION", "DELETE", "ids");
-  const free = await far();
-  await free.call("WATCH", "w");
-  assert.notEqual(await threadOf(free), 0);
+  assert.equal(await say(tracker, "FCALL", "id", 0), ":1");
+  await tracker.call("GET", "after");
+  await admin.call("SET", "after", 1);
+  const next = async (): Promise<string> => show((await target.next()).reply);
+  assert.doesNotMatch(await next(), /before|after/);
+  assert.match(await next(), /after/);
+});
+
+test("an older subscriber is closed before its call runs", needsOurs(), async (t) => {
+  const { admin, far, load } = await start(t);
+  const [older, newer] = [await far(), await far()];
+  const subscribe = async (client: RespClient): Promise<void> => {
+    await client.call("HELLO", 3);
+    client.sendRaw("SUBSCRIBE news\r\n");
+    await client.call("PING");
+  };
+  await subscribe(older);
+  await load(COUNTER);
+  await subscribe(newer);
+  await assert.rejects(older.call("FCALL", "id", 0));
+  assert.equal(await say(newer, "FCALL", "id", 0), ":1");
+  assert.equal(await say(admin, "FCALL", "id", 0), ":2");
 });
 
 test("new HTTP connections start on its thread", needsOurs(), async (t) => {

@@ -112,7 +112,6 @@ export const CLIENT_TRACKING: CommandSpec = {
     opt(token("OPTOUT")),
     opt(token("NOLOOP")),
   ],
-  traits: { tiesToThread: true },
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const options: Options = {

@@ -3,8 +3,6 @@
 export type Traits = {
   /** It runs at once after MULTI. */
   readonly isNeverQueued: boolean;
-  /** For some time after it, the session cannot move to another thread. */
-  readonly tiesToThread: boolean;
   /** A RESP2 client may send it while it is subscribed, as it may the SUBSCRIBE family. */
   readonly isForSubscribers: boolean;
   /** It sets the session's ASKING, or its CLIENT CACHING, for the next command. */
@@ -42,7 +40,6 @@ export type Traits = {
 
 export const NO_TRAITS: Traits = {
   isNeverQueued: false,
-  tiesToThread: false,
   isForSubscribers: false,
   setsAsking: false,
   setsCaching: false,

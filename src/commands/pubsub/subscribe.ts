@@ -85,7 +85,6 @@ export const SUBSCRIBE: CommandSpec = {
   summary: "Subscribes to channels by name.",
   flags: ["denyoom", ...FLAGS],
   args: [multiple(str("channel"))],
-  traits: { tiesToThread: true },
   locks: "none",
   run: (session, args, reply) => subscribe(session, args, reply, CHANNEL),
 };
@@ -97,7 +96,6 @@ export const PSUBSCRIBE: CommandSpec = {
   summary: "Subscribes to every channel that matches a glob pattern.",
   flags: ["denyoom", ...FLAGS],
   args: [multiple(pattern("pattern"))],
-  traits: { tiesToThread: true },
   locks: "none",
   run: (session, args, reply) => subscribe(session, args, reply, PATTERN),
 };
@@ -110,7 +108,6 @@ export const SSUBSCRIBE: CommandSpec = {
   flags: ["denyoom", ...FLAGS],
   args: [multiple(str("shardchannel"))],
   keys: [CHANNELS_FROM_1],
-  traits: { tiesToThread: true },
   locks: "none",
   run(session, args, reply) {
     const redirect = redirectOfChannels(session, args, args.count - 1);

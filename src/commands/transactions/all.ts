@@ -13,7 +13,7 @@ const MULTI: CommandSpec = {
   complexity: "O(1)",
   summary: "Begins to queue commands for EXEC.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  traits: { isNeverQueued: true, tiesToThread: true },
+  traits: { isNeverQueued: true },
   locks: "none",
   run(session, _args, reply) {
     if (session.transaction.isOpen) {
@@ -60,7 +60,7 @@ const WATCH: CommandSpec = {
   complexity: "O(1) per key.",
   summary: "Makes the next EXEC fail if any of these keys changes first.",
   flags: ["noscript", "loading", "stale", "fast", "allow_busy"],
-  traits: { isNeverQueued: true, tiesToThread: true },
+  traits: { isNeverQueued: true },
   args: [multiple(key(["RO"]))],
   locks: "keys",
   run(db, args, reply, session) {

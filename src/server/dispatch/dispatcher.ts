@@ -567,10 +567,11 @@ export class Dispatcher implements ShardsHost {
 
   private runByLocks(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const locks = command.locks;
-    if (command.traits.tiesToThread && this.scripts.movesFirst(session, command)) return PARKED;
     if (locks === LOCKS_NONE) {
       if (command.changesSubscriptions)
-        return this.changeSubscriptions(session, command, args, reply);
+        return this.scripts.movesFirst(session)
+          ? PARKED
+          : this.changeSubscriptions(session, command, args, reply);
       if (command.traits.usesScriptCache)
         return this.scripts.useCache(session, command, args, reply);
       command.runSession(session, args, reply);

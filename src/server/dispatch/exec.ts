@@ -116,16 +116,22 @@ export class Exec {
     return bits;
   }
 
-  private callsStatefulLibrary(transaction: Transaction): boolean {
+  /** Null if the functions that the transaction calls may run on this thread. */
+  private awayFromLibraries(session: Session, transaction: Transaction): Outcome | null {
     const { context, engine } = this.parts;
-    if (context.store.control[H_STATEFUL_LIBRARIES] === 0) return false;
+    let changesLibraries = false;
     for (let index = 0; index < transaction.count; index++) {
       const command = this.commandOf(transaction, index);
-      if (!command.name.startsWith("fcall")) continue;
+      const { libraries } = command.traits;
+      changesLibraries ||= libraries === "changes";
+      if (libraries !== "calls") continue;
+      // Only its load will tell whether a new library keeps state.
+      if (changesLibraries && session.moveToFirstThread?.() === "moving") return PARKED;
+      if (context.store.control[H_STATEFUL_LIBRARIES] === 0) continue;
       const found = engine.find(command, transaction.request(index), false);
-      if (typeof found !== "string" && found.keepsState) return true;
+      if (typeof found !== "string" && found.keepsState) return awayFromLibrary(session);
     }
-    return false;
+    return null;
   }
 
   run(session: Session, command: Command, reply: Reply): Outcome {
@@ -141,7 +147,7 @@ export class Exec {
       return DONE;
     }
     const { context, host, locked, locks, nested, serving } = this.parts;
-    const away = this.callsStatefulLibrary(transaction) ? awayFromLibrary(session) : null;
+    const away = this.awayFromLibraries(session, transaction);
     if (away !== null) return away;
     const orders = this.ordersOf(transaction);
     if (orders !== null) {

@@ -177,12 +177,12 @@ export class ScriptCalls implements ScriptCaller {
   }
 
   /**
-   * True if a command that ties its session to the thread must wait for a move: the session could
-   * not call a library that keeps state afterwards. In RESP2, a subscriber calls none.
+   * True if a subscription must wait for a move: it ties the session to its thread, which may not
+   * run a library that keeps state. In RESP2, a subscriber calls none.
    */
-  movesFirst(session: Session, command: Command): boolean {
+  movesFirst(session: Session): boolean {
     if (this.parts.context.store.control[H_STATEFUL_LIBRARIES] === 0) return false;
-    if (session.isNested || (command.changesSubscriptions && session.proto === 2)) return false;
+    if (session.isNested || session.proto === 2) return false;
     return session.moveToFirstThread?.() === "moving";
   }
 

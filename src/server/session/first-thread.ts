@@ -32,19 +32,19 @@ export function moveToFirstThread(
   moves: SessionMoves,
   host: Host,
 ): Whereabouts {
-  const { server, transaction } = session;
+  const { server } = session;
   // A store's handles have no pipes, and a shard owner stands for a node with a state of its own.
   if (server.threads === 1 || session.ownerPort >= 0 || !("sessionPipe" in host)) return "settled";
   if (server.thread === 0) {
     server.clients.moves.pin(session.row);
     return "settled";
   }
-  if (!mayMove(session) || transaction.isOpen || transaction.watches.length > 0) return "tied";
+  if (!mayMove(session, true)) return "tied";
   host.soon(() => {
     if (session.waitsFor !== "lock" || session.isClosing) return;
     if (session.input.hasRequest) unparse(session);
     session.waits.set("nothing");
-    if (!moves.offer(session, 0, host.sessionPipe!)) session.waits.set("lock");
+    if (!moves.offer(session, 0, host.sessionPipe!, true)) session.waits.set("lock");
   });
   return "moving";
 }
