@@ -36,8 +36,8 @@ export function noteOwnListeners(): void {
     pending.delete(server);
     const at = placeOf(server, options);
     if (at === null || kitListenerAt(addressAt(at)) === "open") continue;
-    // A fixed port without any client was only probed, and stands for a server in memory again.
-    const listener = { at, staysRefused: !options.port };
+    // A port without any client was only probed, and stands for a server in memory again.
+    const listener = { at, staysRefused: false };
     server.once("connection", () => (listener.staysRefused = true));
     listeners.set(server, listener);
     noteKitListener(at, "open");

@@ -93,7 +93,7 @@ const ping = (...address) => {
   return Promise.race([refused, answered]).finally(() => redis.disconnect());
 };`;
 
-test("a test's own listener is reached, and refuses once it has closed", async () => {
+test("a test's own listener is reached, and refuses once closed if it had a client", async () => {
   project.write({
     "proxy.mjs": `${LOADS}
       let connections = 0;
@@ -108,6 +108,11 @@ test("a test's own listener is reached, and refuses once it has closed", async (
         proxy.close();
         assert.equal(await ping(port, "127.0.0.1"), "ECONNREFUSED");
       }
+      const probe = net.createServer();
+      await once(probe.listen(0, "127.0.0.1"), "listening");
+      const { port: free } = probe.address();
+      probe.close();
+      assert.equal(await ping(free, "127.0.0.1"), "PONG");
       console.log("connections", connections);`,
   });
   assert.match(await project.run(["--import", "zerohop/setup", "proxy.mjs"]), /connections 2/);
