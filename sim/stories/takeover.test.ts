@@ -167,6 +167,31 @@ for (const order of ["RESET", "REPLICATE NO ONE"]) {
       assert.equal(spare.storedKeys, 0);
     });
   }
+
+  test(`a crash within CLUSTER ${order} revives no key`, () => {
+    const { replicate, spare, stage } = cluster({ save: "3600 1" });
+    replicate();
+    stage.until(() => (spare.storedKeys === 100 ? null : "it has no copy"));
+    stage.time.run(1000);
+    const { files } = spare.disk;
+    const snapshot = files.get("/data/dump.rdb")!;
+    // The files of the moment at which nodes.conf first has the new role.
+    let crashed: typeof files | undefined;
+    const set = files.set.bind(files);
+    files.set = (path, file) => {
+      set(path, file);
+      if (path.endsWith("/nodes.conf") && file.bytes.includes("myself,master"))
+        crashed ??= new Map(files).set("/data/dump.rdb", snapshot);
+      return files;
+    };
+    assert.equal(spare.ask("CLUSTER", ...order.split(" ")), "OK");
+    spare.kill();
+    spare.disk.files = crashed!;
+    spare.start();
+    stage.time.run(2000);
+    assert.equal(spare.storedKeys, 0);
+    assert.doesNotMatch(spare.disk.files.get("/data/nodes.conf")!.bytes.toString(), /staleFiles/);
+  });
 }
 
 test("quorum: files that lack a full sync do not rank like files that have it", () => {

@@ -129,10 +129,12 @@ function change(order: Change, to: Answering): void {
 }
 
 function detach(to: Answering): void {
-  let refusal: Refusal = null;
-  const settled = (then: () => void): void =>
-    to.count(null, () => (refusal === null ? to.saveEmptied(then) : then()));
-  run({ ...to, settled }, (node) => (refusal = node.detach()));
+  const { view } = to.state;
+  const settled = (then: () => void): void => to.count(null, () => to.saveEmptied(then));
+  run({ ...to, settled }, (node) => {
+    view.hasStaleFiles ||= view.myself.isReplica;
+    return node.detach();
+  });
 }
 
 function reset(order: Change & { kind: "reset" }, isEmpty: boolean, to: Answering): void {
@@ -144,6 +146,7 @@ function reset(order: Change & { kind: "reset" }, isEmpty: boolean, to: Answerin
     const former = order.redirects ? to.rows.others() : undefined;
     const refusal = node.reset(order.isHard, isEmpty);
     isReset = refusal === null;
+    to.state.view.hasStaleFiles ||= isReset;
     if (isReset) to.formerLink.reset(former);
     return refusal;
   });

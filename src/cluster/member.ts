@@ -183,7 +183,9 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       if (this.data.ending !== null) mark("a load that outlasts the stop reports no rank");
       if (this.data.ending !== null) return;
       this.data.restored = restored;
-      if (isNew && !restored.isEmpty)
+      if (this.view.hasStaleFiles)
+        parts.threads.run({ kind: "empty", slots: allSlots() }, () => this.saveEmptied(() => {}));
+      else if (isNew && !restored.isEmpty)
         findSlotsWithKeys(parts.threads, (slots) => this.claimLoaded(slots));
     });
     this.awaitLag();
@@ -232,6 +234,14 @@ export class ClusterMember implements ClusterHost, ClusterPort {
       if (!isClaimed) announceEnd(view, state.busSender);
       then();
     });
+  }
+
+  private saveEmptied(then: () => void): void {
+    const noteSaved = (): null => {
+      this.view.hasStaleFiles = false;
+      return null;
+    };
+    this.parts.threads.run({ kind: "save-emptied" }, () => this.state.order(noteSaved, then));
   }
 
   /** The files may have keys of slots that this node lost before it ended. */
@@ -301,7 +311,7 @@ export class ClusterMember implements ClusterHost, ClusterPort {
           counted,
         ),
       dropIndexes: (then) => threads.run({ kind: "drop-indexes" }, then),
-      saveEmptied: (then) => threads.run({ kind: "save-emptied" }, then),
+      saveEmptied: (then) => this.saveEmptied(then),
       settled: (then) => this.rows.whenInForce(then),
       // A client that reads "ok" or a new owner here must find every thread routing by it.
       done: isReport ? (answer) => this.rows.whenInForce(() => done(answer)) : done,

@@ -11,7 +11,7 @@
  *     [expendableFrom <slot> expendableTo <slot>]...
  *     [finalRank:<id of the primary>:<epoch>:<ms>:<history> <offset>
  *       [lastWrite:<id>:<epoch>:<ms>:<history> <offset>] [latestStop:<id> 1]]...
- *     [volatile:<id of the primary> 1]...
+ *     [volatile:<id of the primary> 1]... [staleFiles 1]
  *
  * Redis skips the variables that it does not know. The `client-` parts are Valkey's.
  * Files of Redis before 7.2 have no `name=value` parts and those before 7.0 no comma.
@@ -98,6 +98,7 @@ export type SavedCluster = {
   /** See `final-rank.ts`. */
   stops?: Map<string, Stop>;
   volatileIds?: string[];
+  hasStaleFiles?: boolean;
 };
 
 export function formatNodesConf(view: View): string {
@@ -125,6 +126,9 @@ export function formatNodesConf(view: View): string {
   for (const node of view.nodes.all) text += stopVars(view, node);
   for (const [first, last] of view.myself.isReplica ? view.expendable : [])
     text += ` expendableFrom ${first} expendableTo ${last}`;
+  // A node that has got slots or a primary since then may have new keys.
+  if (view.hasStaleFiles && view.myself.isPrimary && view.myself.slotCount === 0)
+    text += " staleFiles 1";
   return `${text}\n`;
 }
 
@@ -254,6 +258,7 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     const name = fields[i]!.toLowerCase();
     if (name === "currentepoch") saved.currentEpoch = value;
     if (name === "lastvoteepoch") saved.lastVoteEpoch = value;
+    if (name === "stalefiles") saved.hasStaleFiles = true;
     if (name === "finaloffset") saved.finalOffset = value;
     if (name === "releasedfrom" || name === "expendablefrom") from = value;
     if (name === "expendableto" && isSlotRange([from, value])) {

@@ -47,6 +47,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
     node.isVolatile = saved.volatileIds?.includes(node.id) === true;
   }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
+  view.hasStaleFiles = saved.hasStaleFiles === true;
   view.expendable = saved.expendable ?? [];
   view.release(
     saved.released.filter((slot) => !myself.hasSlot(slot) && !view.slots.importing.has(slot)),

@@ -33,6 +33,8 @@ export class View {
    * other slot that this node does not own may be the only copy, left by an unfinished move.
    */
   readonly released: SlotSet = new SlotSet();
+  /** This node has dropped all its keys, and its files may still have them. */
+  hasStaleFiles = false;
   /**
    * On a replica: slots whose keys are outdated once another shard owns them. See
    * `SlotMoveNotices`.
