@@ -17,6 +17,8 @@ import type { Reply } from "../protocol/reply.ts";
 const DEPTH_MAX = 7995;
 const RECURSION_MAX = 16;
 const TOO_DEEP = "ERR reached lua stack limit";
+const QUORUM_REFUSAL =
+  /^(?:MISDIRECTED writer is|QUIESCED migrating to|NOREPLICAS [a-z ]+ lost quorum;) /;
 const INT64 = 2 ** 63;
 
 /**
@@ -81,7 +83,7 @@ function writeInteger(reply: Reply, value: number): void {
 function writeHead(reply: Reply, table: LuaTable): LuaValue[] {
   const error = table.get("err");
   if (typeof error === "string") {
-    writeError(reply, claimText(error), table.get("ignore_error_stats_update") === true);
+    writeError(reply, claimText(error), isCounted(table));
     return [];
   }
   const status = table.get("ok");
@@ -127,6 +129,21 @@ function writeAggregate(reply: Reply, table: LuaTable): LuaValue[] {
   return parts;
 }
 
+/**
+ * Like `writeValue`, for a script's result. A client may repeat a write that a quorum has refused.
+ * So an error that reads like such a refusal gets the script's name, as a raised one does.
+ */
+export function writeResult(reply: Reply, value: LuaValue, proto: number, name: string): void {
+  const error = value instanceof LuaTable && !value.isList ? value.get("err") : undefined;
+  if (typeof error !== "string" || !QUORUM_REFUSAL.test(error)) writeValue(reply, value, proto);
+  else
+    writeError(reply, `${oneLine(claimText(error))} script: ${name}`, isCounted(value as LuaTable));
+}
+
+function isCounted(error: LuaTable): boolean {
+  return error.get("ignore_error_stats_update") === true;
+}
+
 /** An error that ended a script; `name` is its SHA-1 or the function's name. */
 export function writeScriptError(reply: Reply, error: LuaError, name: string, note = ""): void {
   const { value, source, line } = error;
@@ -137,18 +154,14 @@ export function writeScriptError(reply: Reply, error: LuaError, name: string, no
   }
   // Redis 7.0 and 7.4 crash for a table without a text.
   const text = toText(value.get("err")) ?? "ERR execution failure";
-  writeError(
-    reply,
-    text.slice(0, TEXT_BYTES_MAX) + at,
-    value.get("ignore_error_stats_update") === true,
-  );
+  writeError(reply, text.slice(0, TEXT_BYTES_MAX) + at, isCounted(value));
 }
 
 /** The errors of a failed command were counted when it failed. */
-function writeError(reply: Reply, text: string, isCounted: boolean): void {
+function writeError(reply: Reply, text: string, wasCounted: boolean): void {
   const { errors, lastErrorCode } = reply;
   reply.error(text.split("\0", 1)[0]!);
-  if (!isCounted) return;
+  if (!wasCounted) return;
   reply.errors = errors;
   reply.lastErrorCode = lastErrorCode;
 }

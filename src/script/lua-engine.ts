@@ -24,7 +24,7 @@ import type {
   ScriptEngine,
   ScriptParts,
 } from "../server/scripts.ts";
-import { writeScriptError, writeValue } from "./answer.ts";
+import { writeResult, writeScriptError } from "./answer.ts";
 import { CallWords } from "./call-words.ts";
 import { lackedAsNil, noteOnError } from "./lacked-names.ts";
 import { Libraries } from "./libraries.ts";
@@ -183,7 +183,7 @@ class LuaEngine implements ScriptEngine {
     try {
       const limits = { interrupt, depthMax: DEPTH_MAX };
       const value = lua.call(main, isFunction ? [keys, rest] : [], limits);
-      writeValue(reply, value, calls.proto);
+      writeResult(reply, value, calls.proto, name);
     } catch (thrown) {
       if (thrown instanceof LuaError) {
         const note = noteOnError(this.context.config.target, thrown.value);

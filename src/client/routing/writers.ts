@@ -4,10 +4,10 @@
 import { refusalIn } from "../client-errors.ts";
 import { BackOff, TIMEOUT_MS } from "./back-off.ts";
 
+/** The anchors leave out the errors of a script, which the server extends by its name. */
 const MISDIRECTED = /^MISDIRECTED writer is (\S+)$/;
-/** The anchors leave out errors from the middle of a script, which may have written already. */
 const QUIESCED = /^QUIESCED migrating to \S+$/;
-const FENCED = /^NOREPLICAS .* writes fenced$/;
+const FENCED = /^NOREPLICAS [a-z ]+ lost quorum; writes fenced$/;
 const REPLY = /^[A-Z]+ /;
 
 /** ioredis reports a refused transaction as EXECABORT, with the causes beside it. */
