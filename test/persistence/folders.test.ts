@@ -149,6 +149,14 @@ describe("a store's folder", () => {
   });
 });
 
+test("stores that differ only in the names of their logs take turns", needsOurs(), (t) => {
+  const dir = folder(t);
+  const counts = ["x", "x", "y", "x", "y"].map((appenddirname) =>
+    visit({ dir, save: "", appenddirname }, INCR),
+  );
+  assert.deepEqual(counts, [1, 2, 1, 3, 2]);
+});
+
 describe("a plain server", needsOurs(), () => {
   test("refuses a store's log that is ahead, whatever its names", async (t) => {
     for (const names of [{}, { appenddirname: "log" }, { dbfilename: "app.rdb" }]) {

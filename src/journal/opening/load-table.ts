@@ -27,6 +27,8 @@ export const FACTS = {
     "foreign",
     /** The folder's application keeps its log under other names. */
     "elsewhere",
+    /** This store has none yet, and an earlier one keeps its log under other names. */
+    "beside",
   ],
   /** A "doubtful" snapshot may have writes that the log lacks. */
   snapshot: ["none", "covered", "doubtful"],
@@ -52,7 +54,7 @@ const ANY = "";
 // biome-ignore format: a table
 const ROWS: readonly Row[] = [
   [ANY,   ANY,               "none",       ANY,            "load the snapshot"],
-  [ANY,   ANY,               "stray",      ANY,            "load the snapshot, and warn"],
+  [ANY,   ANY,               "stray beside", ANY,          "load the snapshot, and warn"],
   [ANY,   "warns",           "lost",       ANY,            "load the snapshot, and warn"],
   [ANY,   "refuses follows", "lost",       ANY,            "refuse"],
   [ANY,   ANY,               "elsewhere",  ANY,            "refuse"],

@@ -20,7 +20,7 @@ export function chooseFile(
 ): void {
   const { context, disk, hosting, lockedDisk } = parts;
   const { config, files } = context;
-  const found = survey(disk, config);
+  const found = survey(disk, config, hosting.hasDirectCalls);
   const { snapshot } = logPlace(config);
   const fixed = savesSnapshots(config) && !isReadOnly ? disk.replaceError(snapshot) : null;
   const decision = decisionsFor(found)[0]!;
@@ -89,9 +89,11 @@ function lostManifest(config: Config): string {
   );
 }
 
-function logWarning(config: Config, { log }: Survey): string {
+function logWarning(config: Config, { detail, log }: Survey): string {
   const name = config.text("appenddirname");
   if (log === "lost") return `WARNING: ${lostManifest(config)}.`;
+  if (log === "beside")
+    return `WARNING: another store's append-only file in ${config.dir} (${detail}) is not loaded.`;
   return log === "stray"
     ? `WARNING: ${config.dir} has append-only files that no manifest lists, and they are not loaded.`
     : `WARNING: ${name} is neither loaded nor written, since appendonly is no.`;

@@ -40,7 +40,7 @@ export function claimLog(disk: Disk, config: Config): void {
     if (textOf(disk, path) !== text) saveFile(disk, path, text, () => {});
 }
 
-export function survey(disk: Disk, config: Config): Survey {
+export function survey(disk: Disk, config: Config, isStore = false): Survey {
   const place = logPlace(config);
   const name = config.text("dbfilename");
   const inDir = (path: string): string => config.host.resolvePath(config.dir, path);
@@ -49,17 +49,19 @@ export function survey(disk: Disk, config: Config): Survey {
   const [claim, address] = [textOf(disk, place.claim), inDir(ADDRESS_FILE)];
   const hasSnapshot = name !== "" && disk.sizeOf(place.snapshot) !== 0;
   const isBase = files.manifest.increments.length === 0 && isPart(config, files.parts[0]?.name);
-  const other = [logOfAddress(textOf(disk, address)), textOf(disk, place.pointer)].find((path) => {
+  const [ofServer, ofStore] = [logOfAddress(textOf(disk, address)), textOf(disk, place.pointer)];
+  const other = [ofServer, ofStore].find((path) => {
     const manifest = ["", manifestPath(config)].includes(path) ? "" : textOf(disk, inDir(path));
     const read = readManifest(manifest);
     return typeof read !== "string" && read.increments.length > 0;
   });
 
   let log: Facts["log"] = isBase ? "base" : "whole";
-  if (other !== undefined) log = "elsewhere";
+  if (other !== undefined && (other === ofServer || !isStore)) log = "elsewhere";
   else if (error !== null) log = "damaged";
   else if (files.isEmpty) log = logWithoutManifest(disk, config, hasSnapshot);
   else if (name !== "" && claim !== "" && claim !== name) log = "foreign";
+  if (other !== undefined && log === "none") log = "beside";
 
   const isApplications = claim !== "" || disk.sizeOf(address) !== 0;
   const isAlone =
@@ -72,7 +74,7 @@ export function survey(disk: Disk, config: Config): Survey {
     host: isApplications || config.flag("refuse-conflicting-files") ? strictHost : "warns",
     log,
     files,
-    detail: other ?? error ?? claim,
+    detail: log === "damaged" ? error! : log === "foreign" ? claim : (other ?? ""),
     ...(hasSnapshot && !files.isEmpty
       ? judgeSnapshot(disk, config, files, isBase)
       : { snapshot: hasSnapshot ? "doubtful" : "none", mayEqualBase: false }),
