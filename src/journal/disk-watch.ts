@@ -49,6 +49,7 @@ export class DiskWatch {
       rename: blocking((from, to, done) => disk.rename(from, to, this.awaiting(done))),
       sizeOf: blocking((path) => disk.sizeOf(path)),
       modifiedMs: blocking((path) => disk.modifiedMs(path)),
+      identityOf: blocking((path) => disk.identityOf(path)),
       readEnd: blocking((path, end, length) => disk.readEnd(path, end, length)),
       isReadOnly: blocking((path) => disk.isReadOnly(path)),
       replaceError: blocking((path) => disk.replaceError(path)),

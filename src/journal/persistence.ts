@@ -134,6 +134,7 @@ export class FilePersistence implements Persistence {
     if (survey(lockedDisk, config).snapshot !== "doubtful") noteSnapshot(lockedDisk, config);
     removeDrafts(lockedDisk, config);
     if (hosting.hasDirectCalls) claimLog(lockedDisk, config);
+    context.files.set("log_folder_id", lockedDisk.identityOf(logPlace(config).folder));
   }
 
   /** Whether this is a store on its own that would keep its writes, but cannot. */
@@ -141,8 +142,11 @@ export class FilePersistence implements Persistence {
     const { context, disk, hosting } = this.parts;
     const { config } = context;
     if (!hosting.hasDirectCalls || this.isMember || config.text("replicaof") !== "") return false;
-    if (!config.appendOnly) return savesSnapshots(config) && disk.isReadOnly(config.dir);
-    return disk.isReadOnly(config.dir) || disk.isReadOnly(logPlace(config).folder);
+    const { folder, manifest } = logPlace(config);
+    const needsDir = savesSnapshots(config) || (config.appendOnly && !disk.sizeOf(manifest));
+    return (
+      (needsDir && disk.isReadOnly(config.dir)) || (config.appendOnly && disk.isReadOnly(folder))
+    );
   }
 
   private stopWrites(): void {

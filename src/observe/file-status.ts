@@ -44,6 +44,8 @@ const NAMES = [
   "log_on",
   /** 1 once the AOF has a base file, without which it is incomplete. */
   "log_whole",
+  /** `Disk.identityOf` the AOF's folder at the start. */
+  "log_folder_id",
   /** 1 if the AOF was re-enabled before it had shut down: its files may be gone or moved. */
   "log_restarts",
   /** 1 while the AOF cannot be written. */

@@ -33,6 +33,8 @@ const NAMES = [
   /** Unix ms of the last contact with the primary, and of the link's loss (0 while it is up). */
   "primary_heard_at",
   "primary_down_since",
+  /** 1 if that link was down at the last promotion. */
+  "promoted_without_link",
   /** By the monotonic clock: that last contact, and when the link last went down. */
   "link_heard_at",
   "link_ended_at",

@@ -638,6 +638,8 @@ export class ReplicationManager {
   lead(): void {
     const { context, settings } = this.parts;
     if (context.replication.primary === null) return;
+    const wasDown = context.replicationStatus.get("primary_down_since") !== 0;
+    context.replicationStatus.set("promoted_without_link", wasDown ? 1 : 0);
     this.changes++;
     this.follower.stop();
     this.generations.checkRank();

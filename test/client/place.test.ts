@@ -1,8 +1,11 @@
 /** When the client leaves a primary outside a cluster, and when it returns. */
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Redis } from "ioredis";
-import { ClusterClient } from "../../src/entries/client.ts";
+import { ClusterClient, Writers } from "../../src/entries/client.ts";
 import { startServer, type TestServer } from "../../src/entries/testing.ts";
 import { startZeroHop } from "../support/servers.ts";
 import { eventually, follow } from "./load.ts";
@@ -80,6 +83,48 @@ test("a successor that has crashed counts as a stranger, unless it is a seed", a
   await replica.restart();
   await named.get("k");
   await assert.rejects(client.get("k"), /name it in seeds/);
+});
+
+test("it stays with a successor through a crash with an AOF", async (t) => {
+  const config = { threads: 1, appendonly: "yes", "repl-diskless-sync-delay": 0 };
+  const dir = mkdtempSync(join(tmpdir(), "zh-"));
+  const [primary, first] = [await startZeroHop(config), await startZeroHop({ ...config, dir })];
+  const admin = new Redis(first.port).on("error", () => {});
+  let successor = first;
+  t.after(() => {
+    admin.disconnect();
+    return successor.stop().finally(() => rmSync(dir, { recursive: true }));
+  });
+  const link = (state: string): Promise<void> =>
+    eventually(async () => (await admin.info("replication")).includes(`link_status:${state}`));
+  await admin.replicaof("127.0.0.1", primary.port);
+  await link("up");
+  const client = await ClusterClient.connect("127.0.0.1", primary.port);
+  t.after(() => client.close());
+  await primary.end("SIGKILL");
+  await link("down");
+  await admin.replicaof("NO", "ONE");
+  assert.match(await admin.info("replication"), /promoted_without_link:1/);
+  await client.set("k", "v");
+  await first.end("SIGKILL");
+  successor = await startZeroHop({ ...config, dir, port: first.port });
+  assert.equal(await client.get("k"), "v");
+});
+
+test("Writers never repeats a script, whatever error that returns", async (t) => {
+  const server = await startServer();
+  const writers = new Writers(`127.0.0.1:${server.port}`, (at) => new Redis(`redis://${at}`));
+  t.after(() => writers.close((redis) => redis.disconnect()).then(() => server.kill()));
+  const script = "redis.call('INCR', KEYS[1]) return redis.error_reply(ARGV[1])";
+  for (const error of [
+    `MISDIRECTED writer is 127.0.0.1:${server.port}`,
+    `QUIESCED migrating to 127.0.0.1:${server.port}`,
+    "NOREPLICAS primary lost quorum; writes fenced",
+  ]) {
+    const written = writers.write("", (redis) => redis.eval(script, 1, error, error));
+    await assert.rejects(written, ({ message }: Error) => message.startsWith(error));
+    assert.equal(server.store.get(error), "1");
+  }
 });
 
 test("shard owners stay with their primary too, and follow its failover", async (t) => {

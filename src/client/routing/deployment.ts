@@ -206,7 +206,8 @@ export class Deployment {
     const { address } = report;
     const state = this.#standbys.get(address);
     const belongs = this.#belongs(report);
-    if (state === "orphaned" && belongs) return true;
+    if (belongs && (state === "orphaned" || (state === "listed" && report.wasOrphaned)))
+      return true;
     // It may have been detached just before the primary began to restart.
     if (!this.#isGraceOver()) return false;
     return state === undefined || address === this.#seeds[0] || (state === "listed" && belongs);

@@ -10,7 +10,7 @@ export type DeploymentKind = "cluster" | "quorum" | "single";
 export type Role = {
   /** Null for a primary, and "" for a replica that knows of none. */
   readonly follows: string | null;
-  /** It is loading a copy from that primary. */
+  /** It has reached that primary anew, and waits for a copy or loads it. */
   readonly isSyncing: boolean;
   readonly replicas: readonly string[];
 };
@@ -24,6 +24,8 @@ export type Report = Role & {
   readonly scopes: readonly ServerReply[] | null;
   /** The names by which nodes of one deployment are known to belong together. */
   readonly marks: readonly string[];
+  /** It had lost its primary when it was promoted. Only ZeroHop tells. */
+  readonly wasOrphaned?: boolean;
 };
 
 /** What the client knows, so that it asks nothing that only raises a server's error counters. */
@@ -49,7 +51,7 @@ export const MARK_QUESTIONS: Readonly<Record<DeploymentKind, readonly Request[]>
   ],
 };
 
-/** Reads the replies of `MARK_QUESTIONS`: IDs of nodes, members, or IDs of histories. */
+/** Reads the replies of `MARK_QUESTIONS`: IDs of nodes, members, histories or folders. */
 export function marksIn(kind: DeploymentKind, replies: readonly ServerReply[]): string[] {
   const rows = itemsOf(replies[0]);
   const marks = {
@@ -57,7 +59,8 @@ export function marksIn(kind: DeploymentKind, replies: readonly ServerReply[]): 
     quorum: () => rows.map(fieldsOf).map((member) => `${member["id"]} ${member["address"]}`),
     single() {
       const info = { ...infoOf(replies[0]), ...infoOf(replies[1]) };
-      return ["master_replid", "master_replid2", "run_id"].map((name) => info[name] ?? "");
+      const names = ["master_replid", "master_replid2", "run_id", "aof_folder_id"];
+      return names.map((name) => info[name] ?? "");
     },
   }[kind]();
   return [...new Set(marks)].filter((mark) => /[^0]/.test(mark));
@@ -72,7 +75,7 @@ export function roleIn(reply: ServerReply | undefined, asked: string): Role {
   const [name, ...rest] = itemsOf(reply);
   if (stringOf(name) === "slave") {
     const follows = numberOf(rest[1]) === 0 ? "" : addressIn(rest, asked);
-    return { follows, isSyncing: stringOf(rest[2]) === "sync", replicas: [] };
+    return { follows, isSyncing: /^(?:handshake|sync)$/.test(stringOf(rest[2])), replicas: [] };
   }
   const replicas = itemsOf(rest[1]).map((each) => addressIn(itemsOf(each), asked));
   return { follows: null, isSyncing: false, replicas };
@@ -103,5 +106,6 @@ export async function askNode(peers: Peers, address: string, known: Knowledge): 
     return { ...report, marks: marksIn(kind, [isMember ? scopes![1]! : slots!]) };
   const isLone = known.isLone && !slots && role.follows === null && role.replicas.length === 0;
   const replies = isLone ? [] : await peers.send(address, MARK_QUESTIONS.single);
-  return { ...report, marks: marksIn(kind, replies) };
+  const wasOrphaned = infoOf(replies[0])["promoted_without_link"] === "1";
+  return { ...report, marks: marksIn(kind, replies), wasOrphaned };
 }

@@ -32,7 +32,7 @@ import { errorText } from "../config-host.ts";
 import { freeInBackground } from "./background-deletion.ts";
 import { openFile, renameFile, unlinkFile } from "./blocked-files.ts";
 import { type Lendable, systemDescriptors } from "./descriptors.ts";
-import { isReadOnly, readEnd, replaceError } from "./file-probes.ts";
+import { identityOf, isReadOnly, readEnd, replaceError } from "./file-probes.ts";
 import { type ScratchFiles, systemScratch } from "./scratch-file.ts";
 import { syncFolder, syncFolderNow } from "./sync-folder.ts";
 
@@ -87,6 +87,8 @@ export type Disk = {
   sizeOf(path: string): number | null;
   /** When a file was last written, in Unix milliseconds; 0 if the system cannot tell. */
   modifiedMs(path: string): number;
+  /** A number that no other folder has, not even a copy; 0 if the system cannot tell. */
+  identityOf(folder: string): number;
   /** Up to `length` bytes from one end of a file, at once; none if it cannot be read. */
   readEnd(path: string, end: "head" | "tail", length: number): Uint8Array;
   /** Whether the path exists, and this process may not write there. */
@@ -315,6 +317,7 @@ function systemDisk(calls: Calls): Disk {
       return found.ok ? found.file : 0;
     },
     readEnd: (path, end, length) => readEnd(fromBinary(path), end === "tail", length),
+    identityOf: (folder) => identityOf(fromBinary(folder)),
     isReadOnly: (path) => isReadOnly(fromBinary(path)),
     replaceError: (path) => replaceError(fromBinary(path)),
     move: (from, to) => errorOf(() => replace(from, to)),

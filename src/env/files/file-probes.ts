@@ -11,6 +11,7 @@ import {
   readSync,
   realpathSync,
   rmdirSync,
+  statSync,
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
@@ -58,4 +59,14 @@ function isMountPoint(path: string): boolean {
   );
   const mounts = readFileSync("/proc/self/mountinfo", "utf8").split("\n");
   return mounts.some((line) => line.split(" ")[4] === escaped);
+}
+
+/** An inode's number is reused, and repeats on other machines. Its time of birth tells them apart. */
+export function identityOf(folder: string): number {
+  try {
+    const { birthtimeNs, ino } = statSync(folder, { bigint: true });
+    return birthtimeNs === 0n ? 0 : Number(BigInt.asUintN(53, birthtimeNs ^ (ino << 24n)));
+  } catch {
+    return 0;
+  }
 }

@@ -61,6 +61,7 @@ export class MemoryDisk {
       },
       sizeOf: (path) => this.files.get(path)?.size ?? 0,
       modifiedMs: (path) => this.files.get(path)?.modifiedMs ?? 0,
+      identityOf: () => 0,
       readEnd: (path, end, length) => {
         const bytes = this.files.get(path)?.bytes ?? new Uint8Array(0);
         return new Uint8Array(end === "head" ? bytes.subarray(0, length) : bytes.subarray(-length));

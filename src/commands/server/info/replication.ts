@@ -148,6 +148,11 @@ export const REPLICATION: Section = {
       ({ server }) => server.replication.failover,
     ),
     field(
+      "promoted_without_link",
+      "1 if this server had lost its primary when it was last promoted.",
+      ({ server }) => server.replicationStatus.get("promoted_without_link"),
+    ),
+    field(
       "master_replid",
       "Name of the history of the data.",
       ({ server }) => server.replication.id,

@@ -95,6 +95,11 @@ export const SERVER: Section = {
       "40 random hexadecimal digits, new at each start.",
       ({ server }) => server.status.runId,
     ),
+    field(
+      "aof_folder_id",
+      "Identifies the folder of the AOF with which the server has started, across restarts; else 0.",
+      ({ server }) => server.files.get("log_folder_id"),
+    ),
     field("tcp_port", "The port that was asked: the plain one, or an owner's.", port),
     field("server_time_usec", "Unix time in microseconds.", ({ server }) =>
       server.store.clock.unixUsec(),
