@@ -61,7 +61,7 @@ function isMountPoint(path: string): boolean {
   return mounts.some((line) => line.split(" ")[4] === escaped);
 }
 
-/** An inode's number is reused, and repeats on other machines. Its time of birth tells them apart. */
+/** Inode numbers are reused, and repeat on other machines, so the time of birth counts too. */
 export function identityOf(folder: string): number {
   try {
     const { birthtimeNs, ino } = statSync(folder, { bigint: true });
