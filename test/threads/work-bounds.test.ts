@@ -109,7 +109,7 @@ describe("what is done under one lock", () => {
     each(client, KEYS / 3, (i) => ["SET", i % 2 === 0 ? `key:${i}` : `{tag}${i}`, "v"]);
     client.say("CONFIG RESETSTAT");
     client.say("SCAN 0 COUNT 100000");
-    assert.ok(assertBounded(client, "SCAN").work_elements_visited_max > 0);
+    assert.ok(assertBounded(client, "SCAN").work_elements_visited_max > 1000);
     client.say("FLUSHALL");
     for (const thread of server.host.servers) while (thread.tick());
     server.slowTick();
