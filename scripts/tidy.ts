@@ -18,7 +18,7 @@ import { checkMarkdown, checkText } from "./tidy-text.ts";
 
 const FILE_BYTES_MAX = 256 * 1024;
 
-const root = join(import.meta.dirname, "../..");
+const root = join(import.meta.dirname, "..");
 const exists = (path: string): boolean => existsSync(join(root, path));
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 

@@ -24,12 +24,6 @@ const NAN_HIGH = 0x7ff80000;
 const double = new Float64Array(1);
 const halves = new Int32Array(double.buffer);
 
-export function doubleOf(high: number, low: number): number {
-  halves[0] = low;
-  halves[1] = high;
-  return double[0]!;
-}
-
 function trailingZeros(word: number): number {
   return 31 - Math.clz32(word & -word);
 }
