@@ -36,6 +36,13 @@ test("constants are for everybody, entries and the layers apart for nobody below
   assert.equal(isAllowed("src/testing/server.ts", "../server/context.ts"), true);
 });
 
+test("the top layers have rules too, and an unknown folder is refused", () => {
+  assert.equal(isAllowed("src/testing/server.ts", "../client/peers.ts"), true);
+  assert.equal(isAllowed("src/testing/server.ts", "../entries/kit.ts"), false);
+  assert.equal(isAllowed("src/warm-up/a.ts", "../testing/server.ts"), false);
+  assert.match(checkLayers("src/novel/a.ts", "")[0]!.text, /src\/novel is no layer/);
+});
+
 test("the product may not import the support code of tests", () => {
   const line = 'import { makeHeap } from "../memory/test-heap.ts";';
   assert.equal(checkLayers("src/keyspace/store.ts", line).length, 1);

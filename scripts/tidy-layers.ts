@@ -26,12 +26,20 @@ const STEPS: readonly (readonly string[])[] = [
   ["node"],
   ["embed", "admin"],
   ["folder"],
+  ["warm-up", "testing"],
+  ["entries"],
 ];
 /** Layers beside the server: they know only these. */
 const APART: Readonly<Record<string, readonly string[]>> = {
   client: ["base", "env", "protocol", "api"],
   tool: ["base", "rdb", "env", "protocol", "client", "folder"],
   console: ["base", "env", "protocol", "client", "tool"],
+};
+/** The layers beside the server that a step may import too. */
+const USERS_OF_APART: Readonly<Record<string, readonly string[]>> = {
+  "warm-up": ["client"],
+  testing: ["client"],
+  entries: Object.keys(APART),
 };
 /** Files in `src/` that every layer may import: constants only. */
 const COMMON: readonly string[] = ["limits", "package-version", "version"];
@@ -67,7 +75,8 @@ function mayImport(from: string, to: string): boolean {
   const apart = APART[from];
   if (apart !== undefined) return apart.includes(to);
   const step = STEP_OF.get(from);
-  if (step === undefined) return !COMMON.includes(from);
+  if (step === undefined) return false;
+  if (USERS_OF_APART[from]?.includes(to)) return true;
   return (STEP_OF.get(to) ?? STEPS.length) < step;
 }
 
@@ -98,6 +107,9 @@ export function checkLayers(path: string, content: string): Problem[] {
   if (!path.startsWith("src/") || path.endsWith(".test.ts") || isTestSupport(path)) {
     return [];
   }
+  const room = roomOf(path);
+  if (!STEP_OF.has(room) && !(room in APART) && !COMMON.includes(room))
+    return [{ line: 1, text: `src/${room} is no layer: list it in scripts/tidy-layers.ts` }];
   const problems: Problem[] = [];
   content.split("\n").forEach((text, index) => {
     const target = /\b(?:from|import) "(\.{1,2}\/[^"]+)"/.exec(text)?.[1];

@@ -5,7 +5,6 @@
  * The kit takes `Date` and the environment from each test file's global object.
  */
 import { outsideSandbox, PROGRAM } from "../env/engine-loader.ts";
-import { intoSandbox } from "../env/realm.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { globalServer } from "../testing/current-server.ts";
 import { LazyEngine } from "../testing/lazy-engine.ts";
@@ -14,6 +13,7 @@ import { placeOf } from "../testing/redirect/addresses.ts";
 import { DropIn } from "../testing/redirect/drop-in.ts";
 import { type HasEnded, Redirect } from "../testing/redirect/redirect.ts";
 import type { Route } from "../testing/redirect/routes.ts";
+import { intoSandbox } from "../testing/system/realm.ts";
 import type {
   ClusterOptions,
   RedisAddress,

@@ -2,15 +2,16 @@
  * The preload of `zerohop run --redirect`, and of a test's children. npm, compilers and test workers
  * all load it.
  */
-import { installDivertHooks } from "../env/divert-hooks.ts";
-import { watchEmitters } from "../env/emitter-hook.ts";
-import { watchEnvReads } from "../env/files/env-reads.ts";
+
 import { forgetClosedKitListeners } from "../env/kit-listeners.ts";
-import { adaptChildren, threadVariables } from "../env/process/child-environments.ts";
 import { isClusterClient } from "../testing/redirect/cluster-seeds.ts";
 import { PRELOAD_FILE, restoreDropped } from "../testing/redirect/node-wrapper.ts";
 import { TreeMember } from "../testing/redirect/tree-member.ts";
 import { settingsIn, treeCommand, treeVariables } from "../testing/redirect/tree-protocol.ts";
+import { adaptChildren, threadVariables } from "../testing/system/child-environments.ts";
+import { installDivertHooks } from "../testing/system/divert-hooks.ts";
+import { watchEmitters } from "../testing/system/emitter-hook.ts";
+import { watchEnvReads } from "../testing/system/env-reads.ts";
 
 restoreDropped(process.env);
 

@@ -6,15 +6,11 @@ import { UNRESTRICTED } from "../config/target.ts";
 import { randomHex } from "../env/entropy.ts";
 import { noteKitListener } from "../env/kit-listeners.ts";
 import { systemNetwork } from "../env/network.ts";
-import {
-  ServerFolder,
-  type ServerProcess,
-  startServerProcess,
-} from "../env/process/server-process.ts";
 import { realTime } from "../env/real-time.ts";
 import { isWindows } from "../env/runtime.ts";
 import { exchange, type Request, type Value } from "./exchange.ts";
 import { HOST, NODES_FILE, type Phase, type Runner, type Site } from "./runner.ts";
+import { ServerFolder, type ServerProcess, startServerProcess } from "./system/server-process.ts";
 
 export function processSite(program: string): Site {
   const refuse = (method: string): never => {

@@ -3,8 +3,8 @@
  */
 import { StoreError } from "../api/errors.ts";
 import { targetProblem } from "../config/target.ts";
-import { manifestFields } from "../env/files/manifest-field.ts";
 import type { Sandbox } from "../env/sandbox.ts";
+import { manifestFields } from "./system/manifest-field.ts";
 
 /** Empty if there is none. Throws for a bad one. */
 export function projectTarget(sandbox: Sandbox): string {

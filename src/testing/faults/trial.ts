@@ -3,9 +3,9 @@
  * and with quiet clients. A server has one trial at a time, which ends with its test.
  */
 import { realTime } from "../../env/real-time.ts";
-import { newAsyncScope, watchRunningTest } from "../../env/running-test.ts";
 import { hasFakeTimers } from "../../env/same-turn.ts";
 import type { Runner, Site } from "../runner.ts";
+import { newAsyncScope, watchRunningTest } from "../system/running-test.ts";
 import type { Snapshot } from "../types.ts";
 import type { Absence, Batching } from "./client-tap.ts";
 import { quiet, RETURN_MS } from "./idle.ts";

@@ -1,11 +1,11 @@
 /** `runQueues()`: lets BullMQ's workers finish what is due, and jumps to the next due time. */
 import { realTime } from "../../env/real-time.ts";
-import { watchRunningTest } from "../../env/running-test.ts";
 import { type Sandbox, sandboxUnixMs } from "../../env/sandbox.ts";
 import { checkMs, quiet, RETURN_MS, TIMEOUT_MS, tapsOf } from "../faults/idle.ts";
 import { trafficOf } from "../faults/orders.ts";
 import { checkFields } from "../faults/selector.ts";
 import type { Subject } from "../faults/trial.ts";
+import { watchRunningTest } from "../system/running-test.ts";
 import type { FinishedJob, JobQueue, RanQueues, RunQueuesOptions } from "../types.ts";
 import { checkQueue, checkWorkers } from "./bullmq.ts";
 import { type QueueState, QueueView } from "./queue-view.ts";

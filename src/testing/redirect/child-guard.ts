@@ -10,8 +10,8 @@ import {
   openKitListeners,
   watchKitListeners,
 } from "../../env/kit-listeners.ts";
-import { ListenerMarks } from "../../env/listener-marks.ts";
-import { adaptChildren, ownEnvironment } from "../../env/process/child-environments.ts";
+import { adaptChildren, ownEnvironment } from "../system/child-environments.ts";
+import { ListenerMarks } from "../system/listener-marks.ts";
 import { type Place, placesInEnvironment } from "./addresses.ts";
 import type { FileRedirect } from "./file-redirect.ts";
 import { PRELOAD_FILE } from "./node-wrapper.ts";

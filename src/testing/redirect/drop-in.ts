@@ -12,7 +12,7 @@ import {
   loadPrivately,
   type Package,
   replaceModule,
-} from "../../env/private-package.ts";
+} from "../system/private-package.ts";
 import type { Keys } from "../types.ts";
 import type { Place } from "./addresses.ts";
 import type { FileRedirect } from "./file-redirect.ts";

@@ -1,14 +1,14 @@
 /** What one test file has redirected: which connections stay in memory, and where they go. */
 
 import { StoreError } from "../../api/errors.ts";
-import type { Dial, Dialed } from "../../env/dial-hooks.ts";
 import { forgetClosedKitListeners, kitListenerAt } from "../../env/kit-listeners.ts";
 import { setFakeTimer } from "../../env/same-turn.ts";
 import { type Sandbox, vitestFileOf } from "../../env/sandbox.ts";
-import { DialedSocket } from "../../env/sockets/in-process/memory-socket-dial.ts";
-import { refusedError } from "../../env/sockets/refused-error.ts";
 import { globalServer, hasGlobalServer } from "../current-server.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
+import type { Dial, Dialed } from "../system/dial-hooks.ts";
+import { DialedSocket } from "../system/memory-socket-dial.ts";
+import { refusedError } from "../system/refused-error.ts";
 import type { TestServer } from "../types.ts";
 import { addressOf, databaseOf, type Place } from "./addresses.ts";
 import { ClusterSeeds } from "./cluster-seeds.ts";

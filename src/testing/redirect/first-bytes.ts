@@ -1,6 +1,6 @@
 /** Tells a Redis client from others by the first bytes that it sends. */
 import { COMMAND_NAMES } from "../../commands/names.ts";
-import type { Verdict } from "../../env/write-guard.ts";
+import type { Verdict } from "../system/write-guard.ts";
 
 const ARRAY = /^\*\d+\r\n\$/;
 const PART_OF_ARRAY = /^\*\d*\r?\n?$/;

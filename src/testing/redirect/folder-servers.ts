@@ -1,8 +1,8 @@
 /** `ensureServer` under `zerohop/register`: a server in memory in place of each folder. */
 import { StoreError } from "../../api/errors.ts";
-import { intoSandbox } from "../../env/realm.ts";
 import type { FolderServer, FolderServerOptions } from "../../folder/types.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
+import { intoSandbox } from "../system/realm.ts";
 import { addressOf, folderPlace } from "./addresses.ts";
 import type { FileRedirect } from "./file-redirect.ts";
 

@@ -2,7 +2,7 @@
  * Recognizes Redis clients by the frames that open their sockets. Files are matched by their place
  * within the package, so that aliases, forks and every package manager's folders match too.
  */
-import { type Caller, packageNameOf } from "../../env/dial-hooks.ts";
+import { type Caller, packageNameOf } from "../system/dial-hooks.ts";
 
 export type ClientKind = "zerohop" | "other" | "http";
 

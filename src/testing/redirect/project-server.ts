@@ -2,8 +2,8 @@
  * The server that `REDIS_URL` would name if `run --redirect` had left it unset: loaders of `.env`
  * files do not override it.
  */
-import { type EnvFile, envFilesBelow } from "../../env/files/env-files.ts";
-import { workspaceRoot } from "../../env/files/project-folders.ts";
+import { type EnvFile, envFilesBelow } from "../system/env-files.ts";
+import { workspaceRoot } from "../system/project-folders.ts";
 import { addressOf, databaseOf, type Place, placesInEnvironment } from "./addresses.ts";
 
 /** `isLoaded`: the process has the variables that name it. Otherwise they only lie in a file. */

@@ -3,13 +3,13 @@
  * connection to the file whose code has opened it.
  */
 import { StoreError } from "../../api/errors.ts";
-import { installDialHooks } from "../../env/dial-hooks.ts";
-import { watchEmitters } from "../../env/emitter-hook.ts";
 import { forgetClosedKitListeners } from "../../env/kit-listeners.ts";
-import { watchOwnListeners } from "../../env/own-listeners.ts";
 import { restoreNodeGlobals, type Sandbox } from "../../env/sandbox.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
 import { checkProject } from "../project-manifest.ts";
+import { installDialHooks } from "../system/dial-hooks.ts";
+import { watchEmitters } from "../system/emitter-hook.ts";
+import { watchOwnListeners } from "../system/own-listeners.ts";
 import { guardChildren } from "./child-guard.ts";
 import { isClusterClient } from "./cluster-seeds.ts";
 import { FileRedirect, type Line } from "./file-redirect.ts";

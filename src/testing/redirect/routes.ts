@@ -1,8 +1,8 @@
 /** Decides which connections stay in memory, in a test file or under `run --redirect`. */
 import { StoreError } from "../../api/errors.ts";
-import type { Caller } from "../../env/dial-hooks.ts";
 import { kitListenerAt } from "../../env/kit-listeners.ts";
-import { noteOwnListeners } from "../../env/own-listeners.ts";
+import type { Caller } from "../system/dial-hooks.ts";
+import { noteOwnListeners } from "../system/own-listeners.ts";
 import {
   ANY_PORT,
   addressOf,

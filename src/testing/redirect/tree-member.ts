@@ -1,14 +1,15 @@
 /** What a process under `zerohop run --redirect`, or a test's child, does with its connections. */
-import { type Caller, type Dial, hasDialHooks } from "../../env/dial-hooks.ts";
-import type { Diversion, DivertHooks } from "../../env/divert-hooks.ts";
-import { type EnvFile, envFiles, workingDirectory } from "../../env/files/env-files.ts";
-import { settleEnvFiles } from "../../env/files/env-reads.ts";
+
 import { ensuredFolders, folderPorts } from "../../env/folder-ports.ts";
-import { isMarked } from "../../env/listener-marks.ts";
 import { warnApplication } from "../../env/log.ts";
 import { onBunClientUse } from "../../env/runtime.ts";
-import { refusedError } from "../../env/sockets/refused-error.ts";
-import type { WriteGuard } from "../../env/write-guard.ts";
+import { type Caller, type Dial, hasDialHooks } from "../system/dial-hooks.ts";
+import type { Diversion, DivertHooks } from "../system/divert-hooks.ts";
+import { type EnvFile, envFiles, workingDirectory } from "../system/env-files.ts";
+import { settleEnvFiles } from "../system/env-reads.ts";
+import { isMarked } from "../system/listener-marks.ts";
+import { refusedError } from "../system/refused-error.ts";
+import type { WriteGuard } from "../system/write-guard.ts";
 import {
   addressOf,
   databaseOf,

@@ -10,8 +10,8 @@
  */
 
 import { absolutePath, exists, foldersAbove } from "../../env/files/paths.ts";
-import { hasPinnedNode } from "../../env/files/project-folders.ts";
 import { isWindows } from "../../env/runtime.ts";
+import { hasPinnedNode } from "../system/project-folders.ts";
 import type { Place } from "./addresses.ts";
 import type { Asker } from "./file-servers.ts";
 import {

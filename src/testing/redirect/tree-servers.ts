@@ -7,17 +7,14 @@ import { toBinary } from "../../base/bytes.ts";
 import { ReplyReader } from "../../client/reply-reader.ts";
 import { ownFolder } from "../../env/engine-loader.ts";
 import { randomHex } from "../../env/entropy.ts";
-import { workingDirectory } from "../../env/files/env-files.ts";
-import { pinsNode } from "../../env/files/project-folders.ts";
-import {
-  type Greeting,
-  listenForGreetings,
-} from "../../env/sockets/listeners/greeting-listener.ts";
-import { makePrivatePath } from "../../env/sockets/listeners/private-socket.ts";
 import type { StartableLink } from "../../env/sockets/portable/net-link.ts";
 import { encodeRequests, valueOf } from "../exchange.ts";
 import type { LazyEngine } from "../lazy-engine.ts";
 import { HOST } from "../runner.ts";
+import { workingDirectory } from "../system/env-files.ts";
+import { type Greeting, listenForGreetings } from "../system/greeting-listener.ts";
+import { makePrivatePath } from "../system/private-socket.ts";
+import { pinsNode } from "../system/project-folders.ts";
 import type { ServerOptions } from "../types.ts";
 import { addressOf, databaseOf, type Place, placeOf, placesInEnvironment } from "./addresses.ts";
 import { FileServers } from "./file-servers.ts";

@@ -1,6 +1,7 @@
 /** What `REDIS_URL` stands for under `zerohop run --redirect`, and when to advise `--keep-env`. */
-import { envFiles, envFilesIn, workingDirectory } from "../../env/files/env-files.ts";
+
 import { absolutePath } from "../../env/files/paths.ts";
+import { envFiles, envFilesIn, workingDirectory } from "../system/env-files.ts";
 import { addressOf, type Place, placesInEnvironment } from "./addresses.ts";
 import { commonServer, doubtAbout, type ProjectServer, projectServer } from "./project-server.ts";
 import { StandIn } from "./stand-in.ts";

@@ -5,6 +5,8 @@
  */
 import { type EventEmitter, errorMonitor } from "node:events";
 import { Socket } from "node:net";
+import { isWindows } from "../../env/runtime.ts";
+import { backSocket } from "./back-socket.ts";
 import {
   type Dial,
   type DialHooks,
@@ -13,9 +15,7 @@ import {
   isForNetwork,
   replace,
 } from "./dial-hooks.ts";
-import { isWindows } from "./runtime.ts";
-import { backSocket } from "./sockets/in-process/back-socket.ts";
-import { isOwnPath } from "./sockets/listeners/private-socket.ts";
+import { isOwnPath } from "./private-socket.ts";
 import { installWriteGuards, setWriteGuard, type WriteGuard } from "./write-guard.ts";
 
 export type Diversion = {

@@ -7,8 +7,8 @@ import { readFileSync } from "node:fs";
 import { createRequire, isBuiltin, Module } from "node:module";
 import { dirname, join } from "node:path";
 import { isContext, Script } from "node:vm";
-import type { Defer } from "./same-turn.ts";
-import type { Sandbox } from "./sandbox.ts";
+import type { Defer } from "../../env/same-turn.ts";
+import type { Sandbox } from "../../env/sandbox.ts";
 
 const { clearTimeout, setTimeout } = process.getBuiltinModule("node:timers");
 const REAL = {

@@ -3,8 +3,13 @@
  * are let through. A listener counts only for addresses at which no real Redis can be as well.
  */
 import type { ListenOptions, Server } from "node:net";
+import {
+  addressAt,
+  kitListenerAt,
+  noteKitListener,
+  noteStoreListener,
+} from "../../env/kit-listeners.ts";
 import { replace } from "./dial-hooks.ts";
-import { addressAt, kitListenerAt, noteKitListener, noteStoreListener } from "./kit-listeners.ts";
 
 type Listener = { readonly at: number | string; staysRefused: boolean };
 

@@ -1,7 +1,7 @@
 /** A local socket that only this user of the system can reach: a unix socket, or a named pipe. */
 import { lstatSync, mkdtempSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { isWindows } from "../../runtime.ts";
+import { isWindows } from "../../env/runtime.ts";
 
 /**
  * The longest usable temporary folder path. It leaves room for our suffix within the strictest

@@ -4,10 +4,10 @@ import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isWindows } from "../runtime.ts";
-import { atExit } from "../system.ts";
-import { endsWithInput, launch, preload } from "./launch.ts";
-import { READY_CHANNEL } from "./service-manager.ts";
+import { endsWithInput, launch, preload } from "../../env/process/launch.ts";
+import { READY_CHANNEL } from "../../env/process/service-manager.ts";
+import { isWindows } from "../../env/runtime.ts";
+import { atExit } from "../../env/system.ts";
 
 export type ServerProcess = {
   /** The rest of the ready line: "tcp=127.0.0.1:7000 owners=127.0.0.1:7001-7003". */

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { parseEnv } from "node:util";
-import { foldersAbove } from "./paths.ts";
+import { foldersAbove } from "../../env/files/paths.ts";
 import { foldersBelow } from "./project-folders.ts";
 
 export type EnvFile = { readonly path: string; readonly variables: NodeJS.ProcessEnv };

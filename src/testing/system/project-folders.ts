@@ -2,8 +2,8 @@
 
 import { existsSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { foldersAbove } from "../../env/files/paths.ts";
 import { manifestField } from "./manifest-field.ts";
-import { foldersAbove } from "./paths.ts";
 
 /** The search for workspaces finds at most this many folders, the shallowest first. */
 const FOLDERS_MAX = 2000;

@@ -4,7 +4,7 @@
  */
 import { basename, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { isNode } from "../runtime.ts";
+import { isNode } from "../../env/runtime.ts";
 import {
   type EnvFile,
   envFiles,

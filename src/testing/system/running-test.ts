@@ -1,6 +1,6 @@
 /** A runner that gives up on a slow test does not stop its code, so long calls must ask. */
 import type { AsyncLocalStorage } from "node:async_hooks";
-import type { Sandbox } from "./sandbox.ts";
+import type { Sandbox } from "../../env/sandbox.ts";
 
 type VitestTask = { readonly concurrent?: boolean; readonly result?: { readonly state: string } };
 type JestState = {

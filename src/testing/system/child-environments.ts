@@ -1,7 +1,7 @@
 /** Adapts every process and thread that this thread starts. */
 import type { WorkerOptions } from "node:worker_threads";
-import { replace } from "../dial-hooks.ts";
-import { isNode } from "../runtime.ts";
+import { isNode } from "../../env/runtime.ts";
+import { replace } from "./dial-hooks.ts";
 
 /** The variables to set in an environment. */
 export type Additions = (env: NodeJS.ProcessEnv) => Readonly<Record<string, string>>;

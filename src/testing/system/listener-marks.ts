@@ -4,7 +4,7 @@
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { randomHex } from "./entropy.ts";
+import { randomHex } from "../../env/entropy.ts";
 
 function pathOf(prefix: string, address: string): string {
   return prefix + Buffer.from(address).toString("base64url");

@@ -10,8 +10,8 @@ import { readFileSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { workerShared } from "./sandbox.ts";
-import type { DialedSocket, DialOptions } from "./sockets/in-process/memory-socket-dial.ts";
+import { workerShared } from "../../env/sandbox.ts";
+import type { DialedSocket, DialOptions } from "./memory-socket-dial.ts";
 
 /** A frame of the stack. Both are empty if unknown. */
 export type Caller = { readonly file: string; readonly name: string };

@@ -1,6 +1,6 @@
 /** A listener that reads the first bytes of each connection before passing it on as a link. */
 import type { AddressInfo, ListenOptions } from "node:net";
-import { linkOf, listenNet, type StartableLink } from "../portable/net-link.ts";
+import { linkOf, listenNet, type StartableLink } from "../../env/sockets/portable/net-link.ts";
 
 const GREETING_BYTES_MAX = 65_536;
 /**

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { warnApplication } from "../log.ts";
-import { foldersAbove } from "./paths.ts";
+import { foldersAbove } from "../../env/files/paths.ts";
+import { warnApplication } from "../../env/log.ts";
 
 /** A field of each package.json that has it, from the folder `from` upward. */
 export function* manifestFields(

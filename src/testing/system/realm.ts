@@ -3,7 +3,7 @@
  * sandbox's own, or `toStrictEqual` and `instanceof` would fail on them. Instances of classes are
  * wrapped, so that the same holds for all that they return.
  */
-import type { Sandbox } from "./sandbox.ts";
+import type { Sandbox } from "../../env/sandbox.ts";
 
 type Method = (this: unknown, ...values: unknown[]) => unknown;
 

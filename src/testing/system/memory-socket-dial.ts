@@ -1,10 +1,10 @@
 /** A socket in memory that stands in for the result of `net.connect` or `tls.connect`. */
 import type { AddressInfo, Socket } from "node:net";
 import { addAbortSignal } from "node:stream";
-import { realTime } from "../../real-time.ts";
-import type { Defer } from "../../same-turn.ts";
+import { realTime } from "../../env/real-time.ts";
+import type { Defer } from "../../env/same-turn.ts";
+import { MemorySocket } from "../../env/sockets/in-process/memory-socket.ts";
 import { backSocket } from "./back-socket.ts";
-import { MemorySocket } from "./memory-socket.ts";
 
 const LOOPBACK = "127.0.0.1";
 const FIRST_PORT = 32_768;
