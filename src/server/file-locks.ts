@@ -19,6 +19,8 @@ export type WantedLock = {
   readonly folder: string;
   /** Tells the locks of one folder apart. Earlier releases use the same names. */
   readonly name: string;
+  /** The AOF's folder, which may be writable although `folder` is not. */
+  readonly logFolder?: string;
   /** What the lock protects. */
   readonly path: string;
   /** Why the node does not start. */
@@ -37,6 +39,7 @@ function dirLock(config: Config, mode: string, name: string): WantedLock {
   return {
     folder: fromBinary(config.dir),
     name,
+    logFolder: fromBinary(config.host.resolvePath(config.dir, config.text("appenddirname"))),
     path: config.dir,
     refusal: (processId) =>
       `Sorry, the directory ${config.dir} is already used by a different server with ${mode} ` +
@@ -119,8 +122,8 @@ export class FileLocks {
   }
 
   /** Applies the signs of `writer-sign.ts` to the outcome of a lock. */
-  vet({ folder, name }: WantedLock, lock: FolderLock): FolderLock {
-    return withWriterSigns(folder, name, this.runId, lock);
+  vet({ folder, logFolder, name }: WantedLock, lock: FolderLock): FolderLock {
+    return withWriterSigns(logFolder ? [folder, logFolder] : [folder], name, this.runId, lock);
   }
 
   add(wanted: WantedLock, lock: Exclude<FolderLock, { kind: "used" }>): void {

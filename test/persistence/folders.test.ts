@@ -129,6 +129,21 @@ describe("a store's folder", () => {
     assert.equal(stderr.match(/ZeroHopWarning/g)?.length, 3, stderr);
   });
 
+  test("without save points needs only its log's folder", needsPosix("permissions"), async (t) => {
+    const options = { dir: folder(t), save: "" };
+    visit(options, INCR);
+    execFileSync("chmod", ["-R", "a+w", options.dir]);
+    execFileSync("chmod", ["a-w", options.dir]);
+    const { stdout, stderr } = await run(`
+      const options = ${JSON.stringify(options)};
+      const store = open(options);
+      try { open(options); } catch (error) { console.log(error.code, store.incr("n")); }
+      await store.close();`);
+    execFileSync("chmod", ["u+w", options.dir]);
+    assert.equal(stdout, "DATA 2\n", stderr);
+    assert.equal(visit(options, GET), "2");
+  });
+
   test("admits no second writer where no socket can be made", async (t) => {
     const [dir, copy] = [folder(t), folder(t)];
     t.mock.method(Server.prototype, "listen", function (this: Server) {

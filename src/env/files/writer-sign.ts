@@ -9,6 +9,7 @@
  */
 import { readdirSync, readFileSync, realpathSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { isReadOnly } from "./file-probes.ts";
 import type { FolderLock } from "./folder-lock.ts";
 import { isSameHolder, newLockName, processIdOf, removeEntry, unreachable } from "./lock-socket.ts";
 
@@ -17,9 +18,12 @@ const SUFFIX = ".pid";
 /** FAT rounds the times of files. */
 const TIME_STEP_MS = 2000;
 
-/** Leaves a sign if `lock` is impossible, and gives way to the sign of a running process. */
+/**
+ * Leaves a sign in the first writable folder if `lock` is impossible, and gives way to the sign of
+ * a running process in any of them.
+ */
 export function withWriterSigns(
-  folder: string,
+  folders: readonly string[],
   what: string,
   runId: string,
   lock: FolderLock,
@@ -28,11 +32,12 @@ export function withWriterSigns(
   const own = newLockName(what, runId);
   let release = lock.release;
   try {
-    if (lock.kind === "impossible") {
-      release = () => removeEntry(folder, own + SUFFIX);
-      writeFileSync(join(folder, own + SUFFIX), realpathSync(folder), { flag: "wx" });
+    const place = folders.find((each) => !isReadOnly(each));
+    if (lock.kind === "impossible" && place !== undefined) {
+      release = () => removeEntry(place, own + SUFFIX);
+      writeFileSync(join(place, own + SUFFIX), realpathSync(place), { flag: "wx" });
     }
-    for (const name of readdirSync(folder)) {
+    for (const [folder, name] of entriesOf(folders)) {
       const entry = name.slice(0, -SUFFIX.length);
       if (SIGN.exec(name)?.[1] !== what || isSameHolder(entry, own)) continue;
       const processId = processIdOf(entry);
@@ -46,6 +51,10 @@ export function withWriterSigns(
     // The folder cannot be written or listed.
   }
   return release === undefined ? lock : { ...lock, release };
+}
+
+function* entriesOf(folders: readonly string[]): Generator<[folder: string, name: string]> {
+  for (const folder of folders) for (const name of readdirSync(folder)) yield [folder, name];
 }
 
 function isCurrent(folder: string, name: string, processId: number): boolean {
