@@ -6,14 +6,19 @@ import { Random } from "../base/random.ts";
 import { ExpiryMarks } from "./expiry-marks.ts";
 import { NO_EXPIRY } from "./segment.ts";
 import {
+  drawExpiring,
   makeSamples,
-  randomExpiring,
   randomRecord,
   randomRecords,
   randomRun,
 } from "./table-samples.ts";
 import { eachRecord, eachSegment, segmentInfo } from "./table-walks.ts";
 import { filledTable, TableModel } from "./test-table-model.ts";
+
+const drawn = makeSamples(1);
+
+const randomExpiring: typeof randomRecord = (table, root, below) =>
+  drawExpiring(table, root, below, drawn, 0) ? drawn.records[0]! : 0;
 
 /** Sum of (seen - expected)^2 / expected, and what it exceeds with a chance of one in a million. */
 function chiSquare(counts: readonly number[], draws: number): { value: number; most: number } {

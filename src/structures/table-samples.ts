@@ -82,14 +82,9 @@ export function drawRecord(
 }
 
 /**
- * A random record with a TTL, or 0 if there is none. It may rarely miss in a large table with very
- * few. The choice is uniform if such records are spread evenly by hash.
+ * Like `drawRecord`, for a record with a TTL. It may rarely miss in a large table with very few.
+ * The choice is uniform if such records are spread evenly by hash.
  */
-export function randomExpiring(table: Table, root: number, below: Below): number {
-  return drawExpiring(table, root, below, ONE, 0) ? ONE.records[0]! : 0;
-}
-
-/** Like `randomExpiring`, but also stores the position. False if none was found. */
 export function drawExpiring(
   table: Table,
   root: number,
