@@ -11,18 +11,21 @@ import { show } from "../tool/cli/format.ts";
 import { type Context, type Job, runJob, Stopped } from "../tool/cluster/job.ts";
 import { VERBS } from "../tool/cluster/verbs/all.ts";
 import { Flags } from "../tool/flags.ts";
+import { visible } from "./escapes.ts";
 import type { Chronicle } from "./feed/chronicle.ts";
 import { silentPrimaries } from "./feed/survey.ts";
 import { type Api, Denial, type Running, STATUS } from "./picture.ts";
-import { withUtf8 } from "./shown-text.ts";
+import { shown, shownLine, withUtf8 } from "./shown-text.ts";
 
 /** Commands that change nothing, although the server does not flag them as reads. */
 const HARMLESS = new RegExp(
   "^(ping|echo|time|info|role|lastsave|(command|pubsub)(\\|.*)?|.*\\|help|(config|slowlog|events|hotkeys)\\|get|" +
-    "slowlog\\|len|client\\|(list|info|id|getname)|acl\\|(whoami|cat)|function\\|(list|stats)|memory\\|(stats|doctor)|" +
+    "slowlog\\|len|client\\|(list|info|id|getname)|acl\\|(whoami|cat)|function\\|(list|stats)|module\\|list|memory\\|(stats|doctor)|" +
     "latency\\|(latest|history|histogram|doctor)|quorum\\|(info|members|myid)|scope\\|(list|owner|moves)|" +
     "cluster\\|(info|nodes|slots|shards|links|replicas|myid|myshardid|keyslot|slot-stats|(count|get)keysinslot))$",
 );
+/** Their replies are lines of text by the server. Any other text is quoted. */
+const REPORTS = /^(info|client\|(list|info)|(cluster|quorum)\|(info|nodes)|.*\|doctor)$/;
 const REPLY_CHARACTERS_MAX = 200_000;
 
 export type Rights = { readonly seed: string; readonly mayWrite: boolean };
@@ -42,11 +45,13 @@ function checkCommand({ name, marks }: Info, rights: Rights, confirmed: string):
   if (HARMLESS.test(name)) return;
   // A script can call anything, and even one that only reads can run for ever.
   const isDangerous = marks.has("@dangerous") || marks.has("@scripting");
-  if (isDangerous && marks.has("readonly") && !rights.mayWrite)
-    throw new Denial(
-      STATUS.forbidden,
-      `A read-only console does not run ${name.toUpperCase()}, which can hold up the server.`,
-    );
+  const refusal = `A read-only console does not run ${name.replace("|", " ").toUpperCase()}`;
+  if (isDangerous && marks.has("readonly") && !rights.mayWrite) {
+    const advice = name === "keys" ? " The Keys tab lists keys." : "";
+    throw new Denial(STATUS.forbidden, `${refusal}, which can hold up the server.${advice}`);
+  }
+  if (!marks.has("readonly") && !marks.has("write") && !rights.mayWrite)
+    throw new Denial(STATUS.forbidden, `${refusal}. Use zerohop cli, or --allow-writes.`);
   if (isDangerous || !marks.has("readonly")) checkWrite(rights, isDangerous ? confirmed : null);
 }
 
@@ -60,6 +65,18 @@ export function memberNamed(view: View, id: string): Member {
 export async function commandNames(peers: Peers, view: View): Promise<string[]> {
   const names = itemsOf(await peers.call(view.seed, "COMMAND", "LIST")).map(stringOf);
   return names.map((name) => name.replace("|", " ").toUpperCase()).sort();
+}
+
+/** A status or an error is printed without quotes, and may hold stored bytes. */
+function withShownLines(reply: ServerReply): ServerReply {
+  if ("items" in reply) return { ...reply, items: reply.items.map(withShownLines) };
+  if (reply.mark !== "+" && reply.mark !== "-") return reply;
+  return { ...reply, bytes: Buffer.from(shownLine(reply.bytes, REPLY_CHARACTERS_MAX)) };
+}
+
+function reportOf(bytes: Buffer): string {
+  const lines = bytes.toString("latin1").trimEnd().split(/\r?\n/);
+  return shown(Buffer.from(lines.join("\n"), "latin1"), bytes.length);
 }
 
 export async function runCommand(
@@ -82,8 +99,10 @@ export async function runCommand(
   const quote = (text: string): string => withUtf8(syntax.quote(text));
   const usual = owner ?? livePrimaries(view)[0] ?? view.members[0]!;
   const format = (reply: ServerReply): string => {
-    const style = reply.mark === "$" && HARMLESS.test(info.name) ? "raw" : "formatted";
-    const text = fromBinary(show(reply, style, quote));
+    const text =
+      reply.mark === "$" && REPORTS.test(info.name)
+        ? reportOf(reply.bytes)
+        : fromBinary(show(withShownLines(reply), "formatted", quote));
     return text.length > REPLY_CHARACTERS_MAX
       ? `${text.slice(0, REPLY_CHARACTERS_MAX)}\n(cut here)`
       : text;
@@ -143,7 +162,8 @@ export class Operation {
     return verb.plan(this.#context, new Flags("cluster", [this.#context.seed, ...words], known));
   }
 
-  async run(job: Job, chronicle: Chronicle): Promise<void> {
+  /** Resolves with the reason if the job fails. */
+  async run(job: Job, chronicle: Chronicle): Promise<string | null> {
     const { title } = job;
     this.running = { title, step: "", progress: null, isStopping: false, isPaused: false };
     try {
@@ -151,9 +171,14 @@ export class Operation {
       const user = this.#context.peers.access.username;
       chronicle.add(`${title}: done`, user ? `by the user ${user}` : "by the default user");
     } catch (error) {
-      if (error instanceof Stopped) chronicle.add(`${title}: cancelled`, "nothing is half moved");
-      else chronicle.add(`${title}: failed`, (error as Error).message);
+      if (!(error instanceof Stopped)) {
+        const reason = visible((error as Error).message);
+        chronicle.add(`${title}: failed`, reason);
+        return reason;
+      }
+      chronicle.add(`${title}: cancelled`, "nothing is half moved");
     }
+    return null;
   }
 
   pause(isPaused: boolean): void {

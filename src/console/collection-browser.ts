@@ -60,10 +60,16 @@ const list: Reader = async (ask, cursor, isReversed) => {
   const at = Number(cursor);
   const range = isReversed ? [-at - PAGE, -at - 1] : [at, at + PAGE - 1];
   const elements = itemsOf(await ask("LRANGE", ...range)).map(bytesOf);
+  // An index and a value do not tell equal elements apart, so the page must be unchanged too.
+  const digests = elements.map((element) => sha1Hex(element));
+  const page = Buffer.from(digests.join());
+  if (isReversed) digests.reverse();
   // From the end, indexes are negative, as LINDEX takes them.
   const rows = (isReversed ? elements.reverse() : elements).map((element, i) => {
     const index = Buffer.from(String(isReversed ? -at - i - 1 : at + i));
-    return rowOf([index, element], 2, cursor, isReversed);
+    const hasTwin = digests.indexOf(digests[i]!) !== digests.lastIndexOf(digests[i]!);
+    const named = rowOf([index, element, page], hasTwin ? 3 : 2, cursor, isReversed);
+    return { ...named, cells: [index, element] };
   });
   return byRank(rows, cursor);
 };

@@ -36,7 +36,7 @@ function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
   const definition = mapOf(info.get("index_definition"));
   const errors = mapOf(info.get("Index Errors"));
   const failures = figure("hash_indexing_failures");
-  const reason = stringOf(errors.get("last indexing error"));
+  const reason = shownLine(bytesOf(errors.get("last indexing error")));
   const key = bytesOf(errors.get("last indexing error key"));
   return {
     id: name.toString("base64"),

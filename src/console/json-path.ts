@@ -11,3 +11,16 @@ export function pathText(steps: Steps): string {
   });
   return `$${parts.join("")}`;
 }
+
+/**
+ * An index means another element once its array has changed. So a change below an array names the
+ * value at its first `depth` steps, which must still have this digest.
+ */
+export type Surroundings = { readonly depth: number; readonly digest: string };
+
+/** FNV-1a and the length. It detects accidents, and a page may lack `crypto.subtle`. */
+export function digestOf(text: string): string {
+  let hash = 0x811c9dc5;
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return `${text.length} ${hash >>> 0}`;
+}

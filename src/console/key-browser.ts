@@ -1,4 +1,5 @@
 /** Keys and values, always a page at a time: the console never sends KEYS or HGETALL. */
+import { ReplyError } from "../client/client-errors.ts";
 import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
@@ -188,9 +189,20 @@ async function collectionPage(
       isRemovable: true,
     })),
     ...(type === "vectorset" && (await vectorDetails(ask, rows))),
+    ...(type === "hash" && rows.length > 0 && { ttlsMs: await fieldTtls(ask, rows) }),
     isReversed: reading.isReversed,
     next,
   };
+}
+
+/** Older servers answer with an error: their fields have no expiry. */
+async function fieldTtls(ask: Ask, rows: readonly Row[]): Promise<number[]> {
+  const names = rows.map(({ cells }) => cells[0]!);
+  const reply = await ask("HPTTL", "FIELDS", names.length, ...names).catch((error) => {
+    if (!(error instanceof ReplyError)) throw error;
+    return undefined;
+  });
+  return itemsOf(reply).map(numberOf);
 }
 
 /** The shape of a vector set, and the start of each row's vector. */

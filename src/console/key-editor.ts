@@ -5,7 +5,7 @@ import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { findRow } from "./collection-browser.ts";
 import { matchText, stepsOf } from "./document-browser.ts";
-import { pathText } from "./json-path.ts";
+import { digestOf, pathText, type Surroundings } from "./json-path.ts";
 import { askerOf } from "./key-browser.ts";
 import {
   CHANGED,
@@ -17,6 +17,7 @@ import {
   STATUS,
 } from "./picture.ts";
 import { hasRules } from "./series-browser.ts";
+import { bytesShown } from "./shown-text.ts";
 
 /** How to read one value of a key, and how to replace it. */
 function requestsFor(type: string, key: Buffer, part: Buffer, text: string): [Word[], Word[]] {
@@ -59,7 +60,7 @@ async function edit(
   peers: Peers,
   address: string,
   key: Buffer,
-  { old, part, text }: KeyChange & { kind: "edit" },
+  { old, part, reference, text }: KeyChange & { kind: "edit" },
 ): Promise<void> {
   const name = Buffer.from(part, "base64");
   await peers.call(address, "WATCH", key);
@@ -72,6 +73,12 @@ async function edit(
       ? numberOf(await peers.call(address, "VISMEMBER", key, name)) === 1
       : current.mark === "$";
   if (!exists || stringOf(current) !== old) throw new Denial(STATUS.refused, CHANGED);
+  if (
+    type === "list" &&
+    reference &&
+    !(await findRow(askerOf(peers, address, key), type, reference))
+  )
+    throw new Denial(STATUS.refused, CHANGED);
   const writes = [write];
   if (type === "hash") {
     // Older servers answer with an error: their fields have no expiry.
@@ -119,6 +126,16 @@ async function changeDocument(
   await peers.call(address, "WATCH", key);
   if (stringOf(await peers.call(address, "TYPE", key)) !== JSON_TYPE)
     throw new Denial(STATUS.refused, CHANGED);
+  const { steps, within } = change;
+  if (within) {
+    const around = await peers.call(
+      address,
+      "JSON.GET",
+      key,
+      pathText(steps.slice(0, within.depth)),
+    );
+    if (digestOf(matchText(around)) !== within.digest) throw new Denial(STATUS.refused, CHANGED);
+  }
   const write = await documentWrite(peers, address, key, change);
   if ((await commit(peers, address, [write])).mark === "nil")
     throw new Denial(STATUS.refused, "The object has that member already. Nothing was written.");
@@ -137,9 +154,10 @@ export async function add(
   peers: Peers,
   address: string,
   key: Buffer,
-  { part, text, type }: NewPart,
+  { part: name, text, type }: NewPart,
   isNew: boolean,
 ): Promise<void> {
+  const part = bytesShown(name);
   const write = new Map<string, Word[]>([
     ["string", ["SETNX", key, text]],
     ["hash", ["HSETNX", key, part, text]],
@@ -243,6 +261,12 @@ export async function changeKey(
   else throw new Denial(STATUS.bad, "Give a whole number of seconds, or nothing for no expiry.");
 }
 
+function surroundingsOf(value: unknown): Surroundings | null {
+  if (value === undefined || value === null) return null;
+  const { depth, digest } = value as Record<string, unknown>;
+  return { depth: Number(depth), digest: String(digest) };
+}
+
 export function changeOf(body: Readonly<Record<string, unknown>>): KeyChange {
   const text = (field: string): string => String(body[field] ?? "");
   const kind = text("kind");
@@ -251,12 +275,26 @@ export function changeOf(body: Readonly<Record<string, unknown>>): KeyChange {
   if (kind === "rename") return { kind, name: text("name") };
   if (kind === "add") return { kind, ...newPartOf(text) };
   if (kind === "expire") return { kind, seconds: text("seconds") };
-  if (kind === "edit") return { kind, part: text("part"), old: text("old"), text: text("text") };
+  if (kind === "edit")
+    return {
+      kind,
+      part: text("part"),
+      old: text("old"),
+      text: text("text"),
+      reference: text("reference"),
+    };
   const steps = stepsOf(body["steps"]);
-  if (kind === "replace") return { kind, steps, old: text("old"), text: text("text") };
-  if (kind === "remove" && steps.length > 0) return { kind, steps, old: text("old") };
+  const within = surroundingsOf(body["within"]);
+  if (kind === "replace") return { kind, steps, within, old: text("old"), text: text("text") };
+  if (kind === "remove" && steps.length > 0) return { kind, steps, within, old: text("old") };
   if (kind === "insert")
-    return { kind, steps, name: body["name"] === null ? null : text("name"), text: text("text") };
+    return {
+      kind,
+      steps,
+      within,
+      name: body["name"] === null ? null : text("name"),
+      text: text("text"),
+    };
   throw new Denial(STATUS.bad, "The request is malformed.");
 }
 

@@ -17,7 +17,7 @@ import {
   type Walk,
 } from "./key-list.ts";
 import { Denial, type Key, type Picture, STATUS } from "./picture.ts";
-import { shownLine } from "./shown-text.ts";
+import { bytesShown, shownLine } from "./shown-text.ts";
 import { testItem } from "./sketch-browser.ts";
 import { pendingPage, streamGroups } from "./stream-browser.ts";
 
@@ -60,7 +60,7 @@ async function makeKey(
   { body, picture, text, view }: KeyRequest,
   write: (address: string, key: Buffer) => Promise<void>,
 ): Promise<Key> {
-  const key = Buffer.from(text("name"));
+  const key = bytesShown(text("name"));
   const node = ownerOf(view, picture.scopes, key);
   if (node === undefined) throw new Denial(STATUS.failed, "No primary answers.");
   await write(node.address, key);
@@ -98,7 +98,7 @@ const ANSWERS: Readonly<Record<string, (request: KeyRequest) => Promise<unknown>
   row: (request) => wholeRow(...placeOf(request), request.text("reference")),
   document: (request) =>
     documentPage(...placeOf(request), stepsOf(request.body["steps"]), request.text("cursor")),
-  test: (request) => testItem(...placeOf(request), request.text("item")),
+  test: (request) => testItem(...placeOf(request), bytesShown(request.text("item"))),
   groups: (request) => streamGroups(...placeOf(request)),
   pending: (request) =>
     pendingPage(

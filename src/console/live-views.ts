@@ -2,12 +2,13 @@
  * Live views of commands (MONITOR) and of channels. Each has connections of its own, with its
  * visitor's login, and ends when the page stops asking.
  */
-import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
-import { type Access, Peers } from "../client/peers.ts";
+import { isPrimary, type Member, type View } from "../client/cluster-view.ts";
+import type { Access } from "../client/peers.ts";
 import { type ServerReply, treeOf } from "../client/reply-reader.ts";
-import { bytesOf, checked, itemsOf, pairsOf, stringOf } from "../client/reply-values.ts";
-import { nowMs, repeat, unixMs } from "../env/client-time.ts";
-import { CLIENT_NAME } from "./feed/chronicle.ts";
+import { bytesOf, checked, itemsOf } from "../client/reply-values.ts";
+import { nowMs, repeat, unixMs, within } from "../env/client-time.ts";
+import { serversOf } from "./feed/survey.ts";
+import { type OwnClients, OwnPeers } from "./own-clients.ts";
 import { Denial, type LiveLine, type LivePage, type LiveRequest, STATUS } from "./picture.ts";
 import { SHOWN_BYTES, shown, shownQuoted } from "./shown-text.ts";
 
@@ -17,35 +18,33 @@ const KEPT_MAX = 200;
 const FLOOD = 50_000;
 const IDLE_MS = 5000;
 const PATIENCE_MS = 5000;
-const OWN_CLIENTS_MAX = 256;
+/** How long a page waits for new connections to learn their addresses. */
+const OPENING_MS = 1000;
 const MONITOR_LINE = /^[\d.]+ \[(\d+) (.*?)\] (".*)$/s;
-const OWN_GREETING = `"CLIENT" "SETNAME" "${CLIENT_NAME}"`;
 /** The clients of a unix socket share one address, so there the console's calls go by name. */
 const OWN_COMMANDS =
   /^"(auth|client|cluster|command|events|ft\._list|ft\.info|hotkeys|info|latency|memory|ping|pttl|quorum|scan|scope|type)"/i;
 
-type Heard = LiveLine & { readonly client: string };
+type Heard = LiveLine & { readonly isOwn: () => boolean };
 
 class LiveView {
   askedMs: number = nowMs();
-  readonly #peers: Peers;
+  readonly #peers: OwnPeers;
   #lines: Heard[] = [];
   #skipped = 0;
   #failure: string | null = null;
-  /** The console's own clients, by node and address, the oldest first. */
-  readonly #own = new Set<string>();
+  readonly #own: OwnClients;
 
-  constructor(access: Access) {
-    this.#peers = new Peers(access, PATIENCE_MS, [["CLIENT", "SETNAME", CLIENT_NAME]]);
+  constructor(own: OwnClients, access: Access) {
+    this.#own = own;
+    this.#peers = new OwnPeers(own, access, PATIENCE_MS);
+    own.monitors++;
   }
 
   async watchCommands(nodes: readonly Member[]): Promise<void> {
     for (const node of nodes) {
       const label = nodes.length > 1 ? `${node.name} ` : "";
       await this.#listen(node, ["MONITOR"], (reply) => this.#heardCommand(node, label, reply));
-      const clients = stringOf(await this.#peers.ask(node.address, "CLIENT", "LIST"));
-      for (const { addr, name } of clients.split("\n").map(pairsOf))
-        if (name === CLIENT_NAME) this.#noteOwn(`${node.id} ${addr}`);
     }
   }
 
@@ -56,7 +55,7 @@ class LiveView {
         const [source, text] = itemsOf(reply)
           .slice(-2)
           .map((item) => shown(bytesOf(item)));
-        this.#add({ unixMs: unixMs(), client: "", source: source!, text: text! });
+        this.#add({ unixMs: unixMs(), isOwn: () => false, source: source!, text: text! });
       });
   }
 
@@ -71,22 +70,18 @@ class LiveView {
     void connection.ended.then(() => this.close(`The connection to ${name} has ended.`));
   }
 
-  #heardCommand({ id }: Member, label: string, reply: ServerReply): void {
+  #heardCommand(node: Member, label: string, reply: ServerReply): void {
     const bytes = bytesOf(reply);
     const found = MONITOR_LINE.exec(bytes.toString("latin1", 0, 4 * SHOWN_BYTES));
     if (found === null) return;
     const [database, address, words] = found.slice(1) as [string, string, string];
     const isLocal = address.startsWith("unix:");
-    const client = `${id} ${address}`;
-    if (words === OWN_GREETING && !isLocal) this.#noteOwn(client);
-    if (this.#own.has(client) || (isLocal && OWN_COMMANDS.test(words))) return;
-    const source = `${label}${isLocal ? "unix socket" : address}${database === "0" ? "" : ` db ${database}`}`;
-    this.#add({ unixMs: unixMs(), client, source, text: shownQuoted(words) });
-  }
-
-  #noteOwn(client: string): void {
-    if (this.#own.add(client).size > OWN_CLIENTS_MAX)
-      this.#own.delete(this.#own.values().next().value!);
+    const isOwn = (): boolean =>
+      isLocal ? OWN_COMMANDS.test(words) : this.#own.has(node, address);
+    if (isOwn()) return;
+    const client = isLocal ? "unix socket" : address || "replication";
+    const source = `${label}${client}${database === "0" ? "" : ` db ${database}`}`;
+    this.#add({ unixMs: unixMs(), isOwn, source, text: shownQuoted(words) });
   }
 
   #add(line: Heard): void {
@@ -95,19 +90,22 @@ class LiveView {
     if (++this.#skipped > FLOOD) this.close("There is too much to show, so the view has stopped.");
   }
 
-  take(): LivePage {
+  async take(): Promise<LivePage> {
     if (this.#failure !== null) throw new Denial(STATUS.failed, this.#failure);
-    // A client logs in before it gives its name.
-    const lines = this.#lines.filter(({ client }) => !this.#own.has(client));
-    const page = { lines: lines.map(({ client: _, ...line }) => line), skipped: this.#skipped };
+    const [heard, skipped] = [this.#lines, this.#skipped];
     this.#lines = [];
     this.#skipped = 0;
     this.askedMs = nowMs();
-    return page;
+    // A connection logs in before it learns its address.
+    if (heard.length > 0) await within(OPENING_MS, Promise.allSettled(this.#own.opening));
+    const lines = heard.filter(({ isOwn }) => !isOwn()).map(({ isOwn: _, ...line }) => line);
+    return { lines, skipped };
   }
 
   close(reason: string): void {
-    this.#failure ??= reason;
+    if (this.#failure !== null) return;
+    this.#failure = reason;
+    this.#own.monitors--;
     this.#peers.close();
   }
 }
@@ -117,8 +115,10 @@ const ENDED = "This view has ended.";
 export class LiveViews {
   /** By login and id, so that no visitor reads another's view. */
   readonly #views = new Map<string, LiveView>();
+  readonly #own: OwnClients;
 
-  constructor() {
+  constructor(own: OwnClients) {
+    this.#own = own;
     repeat(IDLE_MS / 5, () => {
       for (const [key, { askedMs }] of this.#views) if (nowMs() - askedMs > IDLE_MS) this.#end(key);
     });
@@ -129,9 +129,9 @@ export class LiveViews {
     this.#end(key);
     if (this.#views.size >= VIEWS_MAX)
       throw new Denial(STATUS.refused, `${VIEWS_MAX} live views are open already. Close one.`);
-    const live = new LiveView(access);
+    const live = new LiveView(this.#own, access);
     this.#views.set(key, live);
-    const primaries = livePrimaries(view);
+    const primaries = serversOf(view).filter(isPrimary);
     if (primaries.length === 0) primaries.push(view.members[0]!);
     try {
       // A message reaches every node.
@@ -143,7 +143,7 @@ export class LiveViews {
     }
   }
 
-  take(access: Access, id: string): LivePage {
+  take(access: Access, id: string): Promise<LivePage> {
     const live = this.#views.get(keyOf(access, id));
     if (live === undefined) throw new Denial(STATUS.missing, ENDED);
     return live.take();

@@ -1,6 +1,6 @@
 /** What the console's program and its page say to each other, as JSON. */
 import type { Finding, Plan, Progress } from "../tool/cluster/plan.ts";
-import type { Steps } from "./json-path.ts";
+import type { Steps, Surroundings } from "./json-path.ts";
 
 /** The slot map draws one cell for this many slots. */
 export const SLOTS_PER_CELL = 4;
@@ -31,6 +31,8 @@ export function typeName(type: string): string {
 
 export type Picture = {
   readonly round: number;
+  /** The time since the nodes were asked. */
+  readonly ageMs: number;
   /** The first address. A dangerous command is confirmed by typing it. */
   readonly name: string;
   /** The address of a node that answers. */
@@ -39,6 +41,8 @@ export type Picture = {
   readonly silent: readonly string[];
   readonly kind: string;
   readonly isCluster: boolean;
+  /** A node says that the cluster serves no keys. */
+  readonly isDown: boolean;
   readonly nodes: readonly NodeCard[];
   /** A finding may point to keys, or to an index by its id. */
   readonly findings: readonly (Finding & { readonly pattern?: string; readonly index?: string })[];
@@ -59,6 +63,9 @@ export type Picture = {
 export type Panel = "nodes" | "slots" | "latency" | "keys" | "hottest" | "events" | "indexes";
 export type KeyList = "biggest" | "hottest" | "tags" | "lasting" | "prefixes";
 
+/** Null if it is unknown, as when a node does not answer. */
+export type Figure = number | null;
+
 export type NodeCard = {
   readonly id: string;
   readonly name: string;
@@ -67,23 +74,24 @@ export type NodeCard = {
   readonly hue: number;
   readonly isPrimary: boolean;
   readonly isUp: boolean;
+  readonly lacksQuorum: boolean;
   readonly state: string;
   readonly slots: number;
-  readonly keys: number;
-  readonly expiring: number;
-  readonly memory: number;
-  readonly maxmemory: number;
-  readonly clients: number;
-  readonly waiting: number;
+  readonly keys: Figure;
+  readonly expiring: Figure;
+  readonly memory: Figure;
+  readonly maxmemory: Figure;
+  readonly clients: Figure;
+  readonly waiting: Figure;
 } & Pace;
 
 /** Calls a second, and the milliseconds within which 99 % of them ran. */
-export type Pace = { readonly calls: number; readonly p99: number | null };
+export type Pace = { readonly calls: Figure; readonly p99: Figure };
 /** The pace of each primary, by hue. */
 export type Moment = { readonly unixMs: number; readonly paces: Readonly<Record<number, Pace>> };
 
 export type Heat = {
-  readonly cells: readonly number[];
+  readonly cells: readonly Figure[];
   readonly peak: { readonly slot: number; readonly label: string } | null;
 };
 
@@ -123,6 +131,14 @@ export type Running = {
   progress: Progress | null;
   isStopping: boolean;
   isPaused: boolean;
+};
+
+/** The last job, if it has failed. */
+export type Failed = {
+  readonly title: string;
+  readonly reason: string;
+  readonly slots: number;
+  readonly slotsLeft: number;
 };
 
 /** `id` is the key's bytes in base64. */
@@ -173,6 +189,8 @@ export type ValuePage = {
   readonly facts?: readonly (readonly string[])[];
   /** For each row, a remark beside it. */
   readonly notes?: readonly string[];
+  /** For each field of a hash, its time to live; negative if it has none. */
+  readonly ttlsMs?: readonly number[];
   readonly next: string | null;
 };
 
@@ -251,16 +269,22 @@ export type IndexCard = Key & {
 export type NewPart = { readonly type: string; readonly part: string; readonly text: string };
 
 /** The value at `steps` must still be `old`. An insertion adds a member, or else a last element. */
-export type DocumentChange = { readonly steps: Steps } & (
+export type DocumentChange = { readonly steps: Steps; readonly within?: Surroundings | null } & (
   | { readonly kind: "replace"; readonly old: string; readonly text: string }
   | { readonly kind: "remove"; readonly old: string }
   | { readonly kind: "insert"; readonly name: string | null; readonly text: string }
 );
 
-/** An edit replaces the last text of a row, which must still be `old`. */
+/** An edit replaces the last text of a row, which must still be `old`, and at its `reference`. */
 export type KeyChange =
   | DocumentChange
-  | { readonly kind: "edit"; readonly part: string; readonly old: string; readonly text: string }
+  | {
+      readonly kind: "edit";
+      readonly part: string;
+      readonly old: string;
+      readonly text: string;
+      readonly reference?: string | undefined;
+    }
   | ({ readonly kind: "add" } & NewPart)
   | { readonly kind: "expire"; readonly seconds: string }
   | { readonly kind: "remove-row"; readonly reference: string }
@@ -270,7 +294,10 @@ export type KeyChange =
 /** Each is a POST to `/console/<name>`: its body, and its answer. */
 export type Api = {
   /** With `after`, the answer waits for another round than that one. */
-  view: [{ after?: number }, Picture & { mayWrite: boolean; running: Running | null }];
+  view: [
+    { after?: number },
+    Picture & { mayWrite: boolean; running: Running | null; failed: Failed | null },
+  ];
   /** The number of keys in each database. */
   prefixes: [
     { database: number },
@@ -315,10 +342,13 @@ export type Api = {
     { node: string; text: string }[],
   ];
   /** `words` are those of `zerohop cluster`. */
-  plan: [{ words: readonly string[] }, Plan];
-  run: [{ words: readonly string[]; confirmed: string }, null];
+  plan: [{ words: readonly string[] }, Plan & { id: string }];
+  /** `id` is that of a plan. */
+  run: [{ id: string; confirmed: string }, null];
   pause: [{ isPaused: boolean }, null];
   cancel: [object, null];
+  /** Forgets the job that has failed. */
+  dismiss: [object, null];
 };
 
 /** Begins the refusal of a console that asks for its token, and not for a login. */

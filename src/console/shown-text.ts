@@ -1,8 +1,6 @@
-/**
- * How stored bytes appear on the page. Different bytes look different: whatever is no text, or
- * could not be seen, becomes `\xNN`, and so does a backslash that would read as such an escape.
- */
+/** Stored bytes as the page shows them, with the escapes of `escapes.ts`, and the way back. */
 import { fromBinary, toBinary } from "../base/bytes.ts";
+import { escaped, oneLine, visible } from "./escapes.ts";
 
 export const SHOWN_BYTES = 1024;
 export const NOT_TEXT: RegExp = /[\ufffd\x00-\x08\x0e-\x1f]/;
@@ -10,18 +8,6 @@ export const NOT_TEXT: RegExp = /[\ufffd\x00-\x08\x0e-\x1f]/;
 /** How a character beyond ASCII begins in UTF-8. */
 const LEAD = /^[\xc2-\xf4][\x80-\xbf]/;
 const ESCAPE = /\\x([\da-fA-F]{2})/g;
-const FALSE_ESCAPE = /\\(?=x[\da-fA-F]{2})/g;
-/** Joiners, selectors and marks belong to scripts and emoji, but after ASCII they make twins. */
-const UNSEEN =
-  /^[ \n]|[ \n]$| (?=\n)|(?<![^\0-\x7f])[\p{Join_C}\p{M}]|(?![ \n\p{Join_C}\p{M}])[\p{C}\p{Z}\p{DI}]/gu;
-
-const ESCAPES = Array.from({ length: 256 }, (_, n) => `\\x${n.toString(16).padStart(2, "0")}`);
-
-function escaped(binary: string): string {
-  let text = "";
-  for (let i = 0; i < binary.length; i++) text += ESCAPES[binary.charCodeAt(i)];
-  return text;
-}
 
 /** At most `limit` bytes, and fewer if the cut would fall into a character of UTF-8. */
 export function headOf(bytes: Buffer, limit: number): Buffer {
@@ -33,19 +19,17 @@ export function headOf(bytes: Buffer, limit: number): Buffer {
 
 /** For a place that has room for several lines. */
 export function shown(bytes: Buffer, limit: number = SHOWN_BYTES): string {
-  const text = headOf(bytes, limit)
-    .toString("latin1")
-    .replace(FALSE_ESCAPE, "\\x5c")
-    .replace(/[\x80-\xff]+/g, (run) => {
+  const text = visible(headOf(bytes, limit).toString("latin1"), (binary) =>
+    binary.replace(/[\x80-\xff]+/g, (run) => {
       const decoded = LEAD.test(run) ? fromBinary(run) : "";
       return decoded !== "" && toBinary(decoded) === run ? decoded : escaped(run);
-    })
-    .replace(UNSEEN, (one) => escaped(one < "\x80" ? one : toBinary(one)));
+    }),
+  );
   return bytes.length > limit ? `${text}…` : text;
 }
 
 export function shownLine(bytes: Buffer, limit: number = SHOWN_BYTES): string {
-  return shown(bytes, limit).replaceAll("\n", "\\x0a");
+  return oneLine(shown(bytes, limit));
 }
 
 /** The bytes that a visitor means by a text as the page shows it. */

@@ -5,7 +5,7 @@
  * Only the console of a folder knows a password, and uses it for visitors that have its token.
  */
 import { ConnectionError, ReplyError } from "../client/client-errors.ts";
-import { type Access, Peers } from "../client/peers.ts";
+import type { Access, Peers } from "../client/peers.ts";
 import { stringOf } from "../client/reply-values.ts";
 import { nowMs, repeat } from "../env/client-time.ts";
 import { sha256Hex } from "../env/sha256.ts";
@@ -16,14 +16,15 @@ import {
 } from "../env/sockets/http/http-server.ts";
 import { CONSOLE_IDLE_MS } from "../limits.ts";
 import type { Words } from "../tool/cli/cli.ts";
-import { planOf } from "../tool/cluster/job.ts";
 import { Refusal } from "../tool/flags.ts";
-import { checkWrite, commandNames, Operation, type Rights, runCommand } from "./actions.ts";
-import { CLIENT_NAME } from "./feed/chronicle.ts";
+import { checkWrite, commandNames, type Rights, runCommand } from "./actions.ts";
+import { visible } from "./escapes.ts";
 import { entrances } from "./feed/survey.ts";
 import { KEYS_HIDDEN, reasonOf, Watcher } from "./feed/watcher.ts";
+import { Jobs } from "./jobs.ts";
 import { answerAboutKeys, checkSelect, selectOf } from "./key-requests.ts";
 import { LiveViews } from "./live-views.ts";
+import { OwnClients, OwnPeers } from "./own-clients.ts";
 import { Denial, STATUS, TOKEN_CODE } from "./picture.ts";
 
 type Visit = Rights & {
@@ -48,8 +49,6 @@ const PAGE = `<!doctype html>
 </html>
 `;
 const PATIENCE_MS = 20_000;
-/** The name keeps the console's own calls out of the slow calls that it shows. */
-const GREETING = ["CLIENT", "SETNAME", CLIENT_NAME];
 const LOGINS_MAX = 8;
 
 function answerOf(status: number, type: string, text: string): HttpAnswer {
@@ -65,7 +64,7 @@ function failureOf(error: unknown): HttpAnswer {
     return say(STATUS.bad, "The request is malformed.");
   const isLogin =
     error instanceof ReplyError && /^(NOAUTH|WRONGPASS|ERR AUTH) /.test(error.message);
-  return say(isLogin ? STATUS.login : STATUS.failed, reasonOf(error));
+  return say(isLogin ? STATUS.login : STATUS.failed, visible(reasonOf(error).trim()));
 }
 
 function loginOf({ proxy }: Visit, login: string): Access {
@@ -98,8 +97,9 @@ export class Site {
   readonly #files: ReadonlyMap<string, HttpAnswer>;
   /** By address and login, the least recently used first. */
   readonly #watchers = new Map<string, { watcher: Watcher; usedMs: number }>();
-  readonly #live: LiveViews = new LiveViews();
-  #job: { operation: Operation; username: string | undefined } | null = null;
+  readonly #own: OwnClients = new OwnClients();
+  readonly #live: LiveViews = new LiveViews(this.#own);
+  readonly #jobs: Jobs = new Jobs(this.#own);
 
   constructor(syntax: Words, asset: (name: string) => string) {
     this.#syntax = syntax;
@@ -114,7 +114,7 @@ export class Site {
   }
 
   isBusy(): boolean {
-    return this.#job !== null;
+    return this.#jobs.isBusy;
   }
 
   /** `access` says how to reach the servers, or throws why they cannot be reached. */
@@ -124,13 +124,18 @@ export class Site {
     if (refusal !== null) return refusal;
     if (method === "GET" || method === "HEAD")
       return this.#files.get(path) ?? answerOf(STATUS.missing, "text/plain", "not found\n");
-    let peers: Peers | undefined;
+    let peers: OwnPeers | undefined;
     try {
       if (method !== "POST" || login === undefined)
         throw new Denial(STATUS.forbidden, "This needs POST and the header X-ZeroHop-Login.");
       const body = Object(JSON.parse(visit.request.body || "{}")) as Record<string, unknown>;
-      const greeting = [GREETING, selectOf(body["database"])].filter((words) => words !== null);
-      peers = new Peers({ ...access(), ...loginOf(visit, login) }, PATIENCE_MS, greeting);
+      const greeting = [selectOf(body["database"])].filter((words) => words !== null);
+      peers = new OwnPeers(
+        this.#own,
+        { ...access(), ...loginOf(visit, login) },
+        PATIENCE_MS,
+        greeting,
+      );
       const watcher = await this.#watcherFor(peers, visit.seed, login);
       return answerOf(
         200,
@@ -140,7 +145,7 @@ export class Site {
     } catch (error) {
       return failureOf(error);
     } finally {
-      peers?.close();
+      peers?.release();
     }
   }
 
@@ -148,6 +153,7 @@ export class Site {
     for (const [key, { watcher, usedMs }] of this.#watchers) {
       if (this.#watchers.size <= LOGINS_MAX && nowMs() - usedMs < CONSOLE_IDLE_MS) return;
       watcher.stop();
+      this.#jobs.forget((plan) => plan.watcher === watcher);
       this.#watchers.delete(key);
     }
   }
@@ -155,12 +161,14 @@ export class Site {
   async #watcherFor(peers: Peers, seed: string, login: string): Promise<Watcher> {
     const key = `${seed} ${login}`;
     const known = (): Watcher | undefined => this.#watchers.get(key)?.watcher;
-    await checkLogin(peers, entrances(seed, known()?.view ?? null));
+    const addresses = entrances(seed, known()?.view ?? null);
+    // Polls open no connection. Only a new one tells why a login is refused.
+    if (!(await known()?.pulse.acceptsLogin(addresses))) await checkLogin(peers, addresses);
     const hidesKeys =
       known() === undefined &&
       seed.startsWith("/") &&
       (await this.#takesAnyPassword(peers.access, seed));
-    const watcher = known() ?? new Watcher(peers.access, seed, hidesKeys);
+    const watcher = known() ?? new Watcher(peers.access, seed, hidesKeys, this.#own);
     this.#watchers.delete(key);
     this.#watchers.set(key, { watcher, usedMs: nowMs() });
     this.#dropUnused();
@@ -171,7 +179,8 @@ export class Site {
    * A user without a password accepts every one, so a visitor's having typed one proves nothing.
    */
   async #takesAnyPassword({ username, password = "" }: Access, seed: string): Promise<boolean> {
-    const stranger = new Peers(
+    const stranger = new OwnPeers(
+      this.#own,
       { username: username || "default", password: `not ${password}` },
       PATIENCE_MS,
     );
@@ -198,7 +207,7 @@ export class Site {
       return {
         ...picture,
         mayWrite: visit.mayWrite,
-        running: this.#job?.operation.running ?? null,
+        ...this.#jobs.state(view),
       };
     if (watcher.hidesKeys) throw new Denial(STATUS.forbidden, KEYS_HIDDEN);
     const select = selectOf(body["database"]);
@@ -221,39 +230,19 @@ export class Site {
           confirmed: text("confirmed"),
         });
       case "plan":
-        return planOf(await new Operation(peers, view.seed).plan(words));
+        return this.#jobs.plan(peers.access, watcher, words);
       case "run":
         checkWrite(visit, text("confirmed"));
-        return this.#start(peers.access, watcher, words);
+        return this.#jobs.start(peers, watcher, text("id"));
       case "pause":
-        return this.#jobOf(peers.access).pause(body["isPaused"] === true);
+        return this.#jobs.operationOf(peers.access).pause(body["isPaused"] === true);
       case "cancel":
-        return this.#jobOf(peers.access).cancel();
+        return this.#jobs.operationOf(peers.access).cancel();
+      case "dismiss":
+        checkWrite(visit, null);
+        return this.#jobs.dismissFailure();
       default:
         return answerAboutKeys(name, { peers, view, picture, rights: visit, body, text });
-    }
-  }
-
-  #jobOf({ username }: Access): Operation {
-    if (this.#job !== null && this.#job.username === username) return this.#job.operation;
-    throw new Denial(STATUS.forbidden, "Nothing that you started is running.");
-  }
-
-  /** The job has connections of its own, since it outlives the request. */
-  async #start(access: Access, watcher: Watcher, words: readonly string[]): Promise<void> {
-    if (this.#job !== null) throw new Denial(STATUS.refused, "Another job is running.");
-    const peers = new Peers(access, PATIENCE_MS);
-    const operation = new Operation(peers, watcher.view!.seed);
-    this.#job = { operation, username: access.username };
-    const end = (): void => {
-      peers.close();
-      this.#job = null;
-    };
-    try {
-      void operation.run(await operation.plan(words), watcher.chronicle).finally(end);
-    } catch (error) {
-      end();
-      throw error;
     }
   }
 }

@@ -15,7 +15,7 @@ type Kind = {
   /** Rows that follow those of `info`. */
   more?(ask: Ask, info: ReadonlyMap<string, ServerReply>): Promise<Rows>;
   readonly label: string;
-  test(ask: Ask, item: string): Promise<string>;
+  test(ask: Ask, item: Buffer): Promise<string>;
 };
 
 /** TOPK.LIST has no pages. */
@@ -116,7 +116,7 @@ export async function testItem(
   peers: Peers,
   address: string,
   key: Buffer,
-  item: string,
+  item: Buffer,
 ): Promise<string> {
   const ask = askAbout(peers, address, key);
   const kind = KINDS.get(stringOf(await ask("TYPE")));

@@ -135,6 +135,7 @@ const TABLE = {
     counter: "keyed_commands_local_total",
     help: "Commands with keys run by the thread that received them.",
   },
+  replay_commands: {},
   replay_batched_commands: {},
   replay_helped_commands: {},
   replay_parallel_usec: {},

@@ -21,6 +21,8 @@ import {
 } from "../../client/reply-values.ts";
 import { unixMs } from "../../env/client-time.ts";
 import { counted, duration } from "../../tool/wording.ts";
+import { visibleLine } from "../escapes.ts";
+import { CLIENT_NAME } from "../own-clients.ts";
 import type { Happening } from "../picture.ts";
 import { shownLine } from "../shown-text.ts";
 
@@ -31,6 +33,8 @@ const SAME_MOVE_MS = 30_000;
 const RUNNING_MS = 7000;
 /** A failover's story begins no earlier than this before its end. */
 const STORY_MS = 300_000;
+/** The console stops pinging a failed node, and some nodes learn of the failure this much later. */
+const GOSSIP_MS = 2000;
 const STEPS_MAX = 6;
 /** None of these holds a secret. */
 const SETTINGS = [
@@ -47,16 +51,24 @@ const SETTINGS = [
 const OWN_CALLS = /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync)$/i;
 /** What the nodes of a cluster ask each other, such as FT._PART. */
 const BETWEEN_NODES = /^(?:ft|ts)\._(?!list)/i;
+/** The parts of the console's own FT.INFO. */
+const PART_OF_INFO = /^ft\._\w+ (ft\.)?info\b/i;
 const TOOK_OVER = /taken over from (\w+) in epoch (\d+)/;
 /** Warnings that other entries tell better, and notices that are worth an entry. */
 const ROUTINE = /cluster is (up|down)|connect|socket/i;
 const NOTEWORTHY = /^No vote|committed|aborted/;
-export const CLIENT_NAME = "zerohop-console";
+const FAILURE = /does not answer|has failed|has ended/;
 
 export class Chronicle {
   readonly #entries = new Map<string, Happening>();
   readonly #moves = new Map<string, { key: string; slots: number; lastMs: number }>();
   readonly #settings = new Map<string, Fields>();
+  /** By id, the Unix time at which a node's last silence began, and the last time that it held. */
+  readonly #silences = new Map<string, { fromMs: number; toMs: number }>();
+
+  noteSilence(id: string, fromMs: number): void {
+    this.#silences.set(id, { fromMs, toMs: unixMs() });
+  }
 
   /** Newest first. */
   entries(): Happening[] {
@@ -86,9 +98,14 @@ export class Chronicle {
         this.add(`${node.name} was restarted`, role);
       if (old === undefined || isPrimary(old) || !isPrimary(node) || !isUp(node)) continue;
       promoted.add(node.id);
+      // In a quorum, owning a scope makes a member a primary too. `QuorumFeed` tells them apart.
+      if ("quorum_state" in node.info) continue;
       const from = memberById(before, old.primaryId)?.name ?? "no primary";
+      const isPlanned = [before, now].every(
+        (view) => memberById(view, old.primaryId)?.silence === null,
+      );
       this.add(
-        "Failover",
+        isPlanned ? "Hand-over" : "Failover",
         `${from} → ${node.name}`,
         `failover ${node.id} ${node.epoch < 0 ? unixMs() : node.epoch}`,
       );
@@ -133,7 +150,9 @@ export class Chronicle {
     const calls = itemsOf(await peers.call(node.address, "SLOWLOG", "GET", 16)).map(itemsOf);
     const foreign = calls.filter(
       ([, , , words, , name]) =>
-        stringOf(name) !== CLIENT_NAME && !OWN_CALLS.test(stringOf(itemsOf(words)[0])),
+        stringOf(name) !== CLIENT_NAME &&
+        !OWN_CALLS.test(stringOf(itemsOf(words)[0])) &&
+        !PART_OF_INFO.test(itemsOf(words).map(stringOf).join(" ")),
     );
     const [, seconds, usec, words, address, name] =
       foreign.sort((a, b) => numberOf(b[2]) - numberOf(a[2]))[0] ?? [];
@@ -153,7 +172,7 @@ export class Chronicle {
 
   async readEvents(peers: Peers, view: View, node: Member): Promise<void> {
     const named = (text: string): string =>
-      text
+      visibleLine(text)
         .replace(
           /(?:[Nn]ode )?([\da-f]{40})/g,
           (_, id: string) => memberById(view, id)?.name ?? id.slice(0, 8),
@@ -177,13 +196,11 @@ export class Chronicle {
           story.filter((each) => unixMs - each.unixMs < STORY_MS),
           oldId,
         );
-        const beganMs = steps[0]!.unixMs;
-        this.#entries.set(`failover ${node.id} ${epoch}`, {
-          unixMs,
-          title: `Failover${steps.length > 1 ? ` in ${duration(unixMs - beganMs)}` : ""}`,
-          detail: `${named(oldId)} → ${node.name}`,
-          steps: steps.map((step) => ({ ms: step.unixMs - beganMs, text: named(step.text) })),
-        });
+        const key = `failover ${node.id} ${epoch}`;
+        if (this.#entries.get(key)?.steps === undefined) {
+          const detail = `${named(oldId)} → ${node.name}`;
+          this.#entries.set(key, { unixMs, detail, ...this.#takeOver(oldId, steps, named) });
+        }
         story = [];
       } else if ((level === "warning" && !ROUTINE.test(text)) || NOTEWORTHY.test(text)) {
         this.#entries.set(`${node.info["run_id"]} ${text}`, {
@@ -193,6 +210,29 @@ export class Chronicle {
         });
       }
     }
+  }
+
+  /** The nodes notice a frozen primary only after their timeout, so the outage began earlier. */
+  #takeOver(
+    oldId: string,
+    events: readonly { text: string; unixMs: number }[],
+    named: (text: string) => string,
+  ): Required<Pick<Happening, "title" | "steps">> {
+    const first = events[0]!;
+    const silence = this.#silences.get(oldId);
+    const wasSeen =
+      silence && silence.fromMs < first.unixMs && first.unixMs - silence.toMs < GOSSIP_MS;
+    const all = wasSeen
+      ? [{ unixMs: silence.fromMs, text: `${oldId} stopped answering` }, ...events]
+      : events;
+    const steps = all.map((each) => ({ ms: each.unixMs - all[0]!.unixMs, text: named(each.text) }));
+    const isPlanned = !wasSeen && !events.some(({ text }) => FAILURE.test(text));
+    const isExact = wasSeen || isPlanned || first.text.includes("has ended");
+    const took = ` in ${isExact ? "" : "at least "}${duration(steps.at(-1)!.ms)}`;
+    return {
+      title: (isPlanned ? "Hand-over" : "Failover") + (steps.length > 1 ? took : ""),
+      steps,
+    };
   }
 }
 

@@ -3,6 +3,7 @@
  * by slot, so a part of a pass is no fair sample: its counts are shown as they are, never scaled
  * up.
  */
+import { slotsText } from "../../base/slot-ranges.ts";
 import type { Peers } from "../../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../../client/reply-values.ts";
 import { tagOf } from "../../tool/cluster/slot-loads.ts";
@@ -56,6 +57,16 @@ export class KeySample {
   #running = new Tally();
   #address = "";
   #cursor = "0";
+  #slots = "";
+
+  /** Counts of other slots than the shard has now would count a moved key twice. */
+  follow(slots: readonly number[]): void {
+    const text = slotsText(slots);
+    if (text === this.#slots) return;
+    this.#slots = text;
+    this.#cursor = "0";
+    this.tally = new Tally();
+  }
 
   /** `suspects` are keys that may be big. They are measured out of turn. */
   async step(peers: Peers, address: string, suspects: readonly Buffer[]): Promise<void> {

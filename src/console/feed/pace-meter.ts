@@ -1,42 +1,113 @@
 /** A node's calls a second and their 99th percentile, from the change in its counters. */
+import type { Member } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
-import { infoOf, mapOf, numberOf, pairsOf } from "../../client/reply-values.ts";
+import type { ServerReply } from "../../client/reply-reader.ts";
+import { checked, infoOf, mapOf, numberOf, pairsOf } from "../../client/reply-values.ts";
 import { nowMs } from "../../env/client-time.ts";
 import { sum } from "../../tool/wording.ts";
+import type { Extent, OwnClients } from "../own-clients.ts";
+import type { Figure } from "../picture.ts";
 
-/** Subcommands and these are left out: on a quiet server, the console would only watch itself. */
-const HOUSEKEEPING =
-  /\||^(info|ping|auth|hello|command|replconf|psync|readonly|scan|type|pttl|ft\._list|ft\.info)$/i;
+/**
+ * Subcommands and these are left out: they keep connections and replication going, or are the parts
+ * of a call that another node counts.
+ */
+const HOUSEKEEPING = /\||^(info|ping|auth|hello|command|replconf|psync|readonly|(ft|ts)\._.*)$/i;
+
+/** Turns the counters of commands into the calls a second that clients have made. */
+class CallRate {
+  perSecond: Figure = null;
+  /** The commands that clients have called since the reading before. */
+  readonly used = new Set<string>();
+  #lastMs: number | null = null;
+  #replayed = 0;
+  /** By command: all calls, and the most that were not the console's. */
+  #counts = new Map<string, { all: number; foreign: number }>();
+
+  /** `replayed` of the calls have repeated the writes of another process. */
+  update(calls: [string, number][], ownOf: (command: string) => number, replayed: number): void {
+    const [ms, before] = [nowMs(), this.#counts];
+    let added = -Math.max(0, replayed - this.#replayed);
+    this.#counts = new Map();
+    this.used.clear();
+    for (const [command, all] of calls.filter(([name]) => !HOUSEKEEPING.test(name))) {
+      const old = before.get(command);
+      const foreign = all - ownOf(command);
+      // The console counts a call as it leaves, so `foreign` can dip. A reset lowers `all`.
+      const base = old === undefined ? 0 : all < old.all ? foreign : old.foreign;
+      this.#counts.set(command, { all, foreign: old ? Math.max(base, foreign) : foreign });
+      if (foreign <= base) continue;
+      added += foreign - base;
+      this.used.add(command);
+    }
+    if (this.#lastMs !== null)
+      this.perSecond = Math.max(0, Math.round((1000 * added) / (ms - this.#lastMs)));
+    this.#lastMs = ms;
+    this.#replayed = replayed;
+  }
+}
 
 export class PaceMeter {
-  calls = 0;
-  p99: number | null = null;
-  #last: { ms: number; calls: number } | null = null;
-  /** Calls by the upper bound of their microseconds. Each bound is twice the one before. */
-  #buckets: Map<number, number> | null = null;
+  calls: Figure = null;
+  /** Differs from `calls` for a shard owner, whose port is one of several. */
+  processCalls: Figure = null;
+  p99: Figure = null;
+  readonly #port = new CallRate();
+  readonly #process = new CallRate();
+  /** By command: its calls by the upper bound of their microseconds. */
+  #histograms: Map<string, Map<number, number>> | null = null;
 
-  async read(peers: Peers, address: string): Promise<void> {
-    const stats = Object.entries(infoOf(await peers.call(address, "INFO", "commandstats")));
-    const counted = stats.filter(([name]) => !HOUSEKEEPING.test(name.replace("cmdstat_", "")));
-    const now = { ms: nowMs(), calls: sum(counted, ([, text]) => Number(pairsOf(text)["calls"])) };
-    if (this.#last !== null)
-      this.calls = Math.max(
-        0,
-        Math.round((1000 * (now.calls - this.#last.calls)) / (now.ms - this.#last.ms)),
-      );
-    this.#last = now;
-    const buckets = new Map<number, number>();
-    for (const [name, entry] of mapOf(await peers.call(address, "LATENCY", "HISTOGRAM"))) {
-      if (HOUSEKEEPING.test(name)) continue;
-      let below = 0;
-      for (const [bound, count] of mapOf(mapOf(entry).get("histogram_usec"))) {
-        buckets.set(Number(bound), (buckets.get(Number(bound)) ?? 0) + numberOf(count) - below);
-        below = numberOf(count);
-      }
-    }
-    this.p99 = percentileMs(this.#buckets ?? buckets, buckets);
-    this.#buckets = buckets;
+  async read(peers: Peers, node: Member, own: OwnClients): Promise<void> {
+    this.calls = this.processCalls = this.p99 = null;
+    const ownOf = (extent: Extent) => (command: string) => own.calls(node, extent, command);
+    const sections = node.info["zerohop_version"] ? ["commandstats", "threads"] : ["commandstats"];
+    const [stats, latency] = await peers.send(node.address, [
+      ["INFO", ...sections],
+      ["LATENCY", "HISTOGRAM"],
+    ]);
+    const info = infoOf(checked(stats!));
+    const replayed = Number(info["replay_commands"] ?? 0);
+    const calls = Object.entries(info)
+      .filter(([name]) => name.startsWith("cmdstat_"))
+      .map(([name, text]): [string, number] => [
+        name.replace("cmdstat_", "").toLowerCase(),
+        Number(pairsOf(text)["calls"]),
+      ]);
+    this.#port.update(calls, ownOf("port"), "owner" in node.info ? 0 : replayed);
+    this.calls = this.#port.perSecond;
+    const timed = [...mapOf(checked(latency!))].map(
+      ([name, entry]) => [name.toLowerCase(), mapOf(entry)] as const,
+    );
+    const all = timed.map(([name, entry]): [string, number] => [
+      name,
+      numberOf(entry.get("calls")),
+    ]);
+    this.#process.update(all, ownOf("process"), replayed);
+    this.processCalls = this.#process.perSecond;
+    const now = new Map(timed.map(([name, entry]) => [name, bucketsOf(entry)]));
+    const before = this.#histograms ?? now;
+    this.p99 = percentileMs(this.#merged(before), this.#merged(now));
+    this.#histograms = now;
   }
+
+  #merged(histograms: ReadonlyMap<string, Map<number, number>>): Map<number, number> {
+    const buckets = new Map<number, number>();
+    for (const command of this.#process.used)
+      for (const [bound, count] of histograms.get(command) ?? [])
+        buckets.set(bound, (buckets.get(bound) ?? 0) + count);
+    return buckets;
+  }
+}
+
+/** Each bound is twice the one before. */
+function bucketsOf(entry: ReadonlyMap<string, ServerReply>): Map<number, number> {
+  const buckets = new Map<number, number>();
+  let below = 0;
+  for (const [bound, count] of mapOf(entry.get("histogram_usec"))) {
+    buckets.set(Number(bound), numberOf(count) - below);
+    below = numberOf(count);
+  }
+  return buckets;
 }
 
 function percentileMs(

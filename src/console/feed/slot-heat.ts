@@ -1,20 +1,24 @@
 /** The slot map's data, and the findings that explain why one node carries more than the others. */
-import { livePrimaries, type Member, type View } from "../../client/cluster-view.ts";
+import { isUp, livePrimaries, type Member, type View } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
+import { slotOf } from "../../client/routing/directory.ts";
 import { SLOTS } from "../../limits.ts";
 import { type Loads, readLoads, slotFiller } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
-import { type Picture, SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
+import { type Figure, type Picture, SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
 import { literal, shownLine } from "../shown-text.ts";
+import type { HotKey } from "./key-sample.ts";
 
 type By = keyof SlotPicture["heat"];
-type Filler = Awaited<ReturnType<typeof slotFiller>>;
+type Filler = { readonly kind: "tag" | "key"; readonly name: Buffer };
 
 /** A node is skewed from this many times the mean, and a slot stands out from this part of all. */
 const SKEW = 1.5;
 const PEAK_SHARE = 0.03;
 /** Below these totals nobody cares about the spread. */
 const WORTH_A_LOOK = { keys: 1000, memory: 1024 * 1024, calls: 100_000 };
+/** Cheap calls take little time in all, but a key with this many a second is worth a look. */
+const HOT_CALLS = 1000;
 const CARRIES = {
   keys: "holds % of all keys",
   memory: "holds % of all data",
@@ -36,6 +40,15 @@ export function slotRanges(view: View, moving: ReadonlyMap<number, string>): Slo
   return ranges;
 }
 
+function cellsOf(column: Float64Array, isKnown: (slot: number) => boolean): Figure[] {
+  const cells = new Array<Figure>(SLOTS / SLOTS_PER_CELL).fill(0);
+  column.forEach((load, slot) => {
+    const at = Math.floor(slot / SLOTS_PER_CELL);
+    cells[at] = cells[at] !== null && isKnown(slot) ? cells[at]! + Math.round(load) : null;
+  });
+  return cells;
+}
+
 function skewFinding(
   view: View,
   by: By,
@@ -50,8 +63,10 @@ function skewFinding(
   const mean = total / owners.length;
   if (owners.some(({ silence }) => silence !== null) || loadOf(node) < SKEW * mean) return [];
   const what = `${node.name} ${CARRIES[by].replace("%", `${Math.round((100 * loadOf(node)) / total)} %`)}.`;
-  if (filler === null || view.owners[slot] !== node || column[slot]! < (loadOf(node) - mean) / 2) {
-    const mend = node.busPort > 0 && { mend: ["rebalance", view.seed, "--by", by] };
+  if (view.owners[slot] !== node || column[slot]! < (loadOf(node) - mean) / 2) {
+    // A rebalance by calls goes by the counters since the start, not by the last seconds.
+    const mend = node.busPort > 0 &&
+      by !== "calls" && { mend: ["rebalance", view.seed, "--by", by] };
     return [
       {
         level: "warning",
@@ -61,12 +76,31 @@ function skewFinding(
       },
     ];
   }
+  if (filler === null) {
+    const why = `Its slot ${slot} has ${WORDED[by](column[slot]!)}. No move can spread one slot.`;
+    return [{ level: "warning", what, why }];
+  }
   const { kind } = filler;
-  const name = shownLine(Buffer.from(filler.name));
+  const name = shownLine(filler.name);
   const why = `The ${kind} ${name} puts ${WORDED[by](column[slot]!)} into slot ${slot}. No move of slots can spread one ${kind}.`;
   return [
     { level: "warning", what, why, pattern: kind === "tag" ? `*${literal(name)}*` : literal(name) },
   ];
+}
+
+/** Calls are counted by slot, so among several keys only the hot keys can name one. */
+async function fillerOf(
+  peers: Peers,
+  owner: Member,
+  slot: number,
+  by: By,
+  hot: readonly HotKey[],
+): Promise<Filler | null> {
+  const { kind, name } = await slotFiller(peers, owner, slot, by);
+  if (name !== "") return { kind, name: Buffer.from(name) };
+  const own = by === "calls" ? hot.filter(({ key }) => slotOf(key) === slot) : [];
+  const most = own.find(({ rate }) => rate > sum(own, (each) => each.rate) / 2);
+  return most === undefined ? null : { kind: "key", name: most.key };
 }
 
 export class SlotHeat {
@@ -74,13 +108,14 @@ export class SlotHeat {
   findings: Picture["findings"] = [];
   /** The keys that fill the heaviest slots. */
   suspects: Buffer[] = [];
-  #last: Loads | null = null;
+  #last: { readonly loads: Loads; readonly view: View } | null = null;
 
   /** `bigKeys` correct the estimates of nodes that do not count memory by slot. */
   async read(
     peers: Peers,
     view: View,
     bigKeys: readonly { slot: number; bytes: number }[],
+    hot: readonly HotKey[],
   ): Promise<void> {
     const loads = await readLoads(peers, livePrimaries(view));
     for (const node of loads.estimated) {
@@ -92,8 +127,14 @@ export class SlotHeat {
       for (const slot of node.slots) loads.memory[slot]! *= rest;
       for (const { slot, bytes } of own) loads.memory[slot]! += bytes;
     }
-    const before = (this.#last ?? loads).calls;
-    this.#last = loads;
+    const last = this.#last;
+    this.#last = { loads, view };
+    const isRead = (slot: number): boolean => view.owners[slot]?.silence === null;
+    // Each node has its own counters.
+    const isCompared = (slot: number): boolean => {
+      const old = last?.view.owners[slot];
+      return isRead(slot) && old !== undefined && isUp(old) && old.id === view.owners[slot]!.id;
+    };
     const columns = new Map<By, Float64Array>([
       ["keys", loads.keys],
       ["memory", loads.memory],
@@ -101,7 +142,9 @@ export class SlotHeat {
     if (loads.uncounted.length === 0)
       columns.set(
         "calls",
-        loads.calls.map((usec, slot) => Math.max(0, usec - before[slot]!)),
+        loads.calls.map((usec, slot) =>
+          isCompared(slot) ? Math.max(0, usec - last!.loads.calls[slot]!) : 0,
+        ),
       );
     const next: Pick<SlotHeat, "heat" | "findings" | "suspects"> = {
       heat: {},
@@ -109,30 +152,20 @@ export class SlotHeat {
       suspects: [],
     };
     for (const [by, column] of columns) {
-      const cells = new Array<number>(SLOTS / SLOTS_PER_CELL).fill(0);
-      column.forEach(
-        (load, slot) => (cells[Math.floor(slot / SLOTS_PER_CELL)]! += Math.round(load)),
-      );
+      const cells = cellsOf(column, by === "calls" ? isCompared : isRead);
       next.heat[by] = { cells, peak: null };
       const total = sum(cells, Number);
       const slot = column.indexOf(Math.max(...column));
       const owner = view.owners[slot];
-      if (total < WORTH_A_LOOK[by] || owner === undefined) continue;
-      const filler =
-        column[slot]! > total * PEAK_SHARE ? await slotFiller(peers, owner, slot, by) : null;
-      next.findings = [
-        ...next.findings,
-        ...skewFinding(view, by, column, slot, filler?.name ? filler : null),
-      ];
-      if (!filler?.name) continue;
-      next.heat[by] = {
-        cells,
-        peak: {
-          slot,
-          label: `${shownLine(Buffer.from(filler.name))}, ${WORDED[by](column[slot]!)}`,
-        },
-      };
-      if (filler.kind === "key") next.suspects.push(Buffer.from(filler.name));
+      const isHot = by === "calls" && hot.some((key) => key.isCalls && key.rate >= HOT_CALLS);
+      if (total < (isHot ? 1 : WORTH_A_LOOK[by]) || owner === undefined) continue;
+      const isPeak = column[slot]! > total * PEAK_SHARE;
+      const filler = isPeak ? await fillerOf(peers, owner, slot, by, hot) : null;
+      next.findings = [...next.findings, ...skewFinding(view, by, column, slot, filler)];
+      if (!isPeak) continue;
+      const label = (filler ? `${shownLine(filler.name)}, ` : "") + WORDED[by](column[slot]!);
+      next.heat[by] = { cells, peak: { slot, label } };
+      if (filler?.kind === "key") next.suspects.push(filler.name);
     }
     Object.assign(this, next);
   }

@@ -19,6 +19,12 @@ export function isCluster(view: View): boolean {
   return view.members.some(({ epoch }) => epoch >= 0);
 }
 
+/** One live node of each process: shard owners share theirs. */
+export function serversOf(view: View): Member[] {
+  const live = view.members.filter(isUp).reverse();
+  return [...new Map(live.map((node) => [node.info["run_id"] ?? node.id, node])).values()];
+}
+
 /** The nodes whose keys are out of reach. */
 export function silentPrimaries(view: View): Member[] {
   // A quorum's silent members all pass for replicas, so without a primary each may have been it.

@@ -4,7 +4,6 @@
  */
 import { ConnectionError } from "../../client/client-errors.ts";
 import {
-  figure,
   isPrimary,
   isUp,
   keyCount,
@@ -15,27 +14,29 @@ import {
   replicasOf,
   type View,
 } from "../../client/cluster-view.ts";
-import { type Access, Peers } from "../../client/peers.ts";
-import { type Fields, fieldsOf, itemsOf } from "../../client/reply-values.ts";
+import type { Access } from "../../client/peers.ts";
 import { slotOf } from "../../client/routing/directory.ts";
-import { sleep, unixMs } from "../../env/client-time.ts";
+import { nowMs, repeat, sleep, unixMs } from "../../env/client-time.ts";
 import { bestWay, runningTasks } from "../../tool/cluster/atomic-moves.ts";
 import {
   findingsOf,
   named,
   nodeFindings,
   openSlots,
-  stateOf,
   trailing,
 } from "../../tool/cluster/findings.ts";
-import { counted, grouped, size } from "../../tool/wording.ts";
+import { counted } from "../../tool/wording.ts";
 import { distinctIndexes, indexFindings, readIndexes } from "../index-browser.ts";
-import type { IndexCard, KeyLine, Moment, NodeCard, Panel, Picture } from "../picture.ts";
-import { Chronicle, CLIENT_NAME } from "./chronicle.ts";
+import { OwnClients, OwnPeers } from "../own-clients.ts";
+import type { IndexCard, KeyLine, Moment, Panel, Picture } from "../picture.ts";
+import { Chronicle } from "./chronicle.ts";
 import { hotLines, KeySample, keyLists, readHotKeys } from "./key-sample.ts";
+import { nodeCard, withSilence } from "./node-cards.ts";
 import { PaceMeter } from "./pace-meter.ts";
+import { PULSE_MS, Pulse } from "./pulse.ts";
+import { QuorumFeed } from "./quorum-feed.ts";
 import { SlotHeat, slotRanges } from "./slot-heat.ts";
-import { isCluster, silentPrimaries, survey } from "./survey.ts";
+import { isCluster, serversOf, silentPrimaries, survey } from "./survey.ts";
 
 const ROUND_MS = 1000;
 /** The costlier questions come in one of this many rounds. */
@@ -45,6 +46,7 @@ const QUICK_ROUND_MS = 250;
 const QUICK_ROUNDS = 4;
 const HISTORY_ROUNDS = 600;
 const PATIENCE_MS = 5000;
+const LOGIN_PATIENCE_MS = 20_000;
 
 export const KEYS_HIDDEN =
   "Keys are hidden: this server has no password and listens only on a unix socket, which fewer users can reach than this page.";
@@ -81,10 +83,15 @@ function kindOf(view: View): string {
   return `${product} · ${view.members.length === 1 ? "one server" : `a primary, ${replicas}`}`;
 }
 
-/** One live node of each process: shard owners share theirs. */
-function serversOf(view: View): Member[] {
-  const live = view.members.filter(isUp).reverse();
-  return [...new Map(live.map((node) => [node.info["run_id"] ?? node.id, node])).values()];
+const isDown = (view: View): boolean =>
+  view.members.some(({ info }) => info["cluster_state"] === "fail");
+
+function clusterFindings(view: View): Picture["findings"] {
+  const findings = findingsOf(view);
+  if (!isDown(view) || findings.some(({ what }) => what.includes("cluster is down")))
+    return findings;
+  const why = "Clients get CLUSTERDOWN, also for the slots of nodes that answer.";
+  return [{ level: "problem", what: "The whole cluster is down.", why }, ...findings];
 }
 
 function groupFindings(view: View): Picture["findings"] {
@@ -108,51 +115,92 @@ export class Watcher {
   view: View | null = null;
   /** Rejects while no node answers. */
   picture: Promise<Picture>;
-  readonly #peers: Peers;
+  readonly pulse: Pulse;
+  readonly #own: OwnClients;
+  readonly #peers: OwnPeers;
+  readonly #quorum = new QuorumFeed();
+  readonly #stopPulse: () => void;
   readonly #seed: string;
   readonly #tracked = new Map<string, Tracked>();
   readonly #heat = new SlotHeat();
   readonly #history: Moment[] = [];
   #missing: Picture["missing"] = {};
   #hottest: KeyLine[] = [];
-  #scopes: Fields[] = [];
   #indexes: IndexCard[] = [];
   #round = 0;
   #quickUntil = 0;
-  #next: Promise<Picture>;
+  /** Counts the changes of what the page shows: the rounds, and nodes that fall silent in one. */
+  #edition = 1;
+  #changed = Promise.withResolvers<void>();
+  #takenMs = nowMs();
+  #silent: string[] = [];
   /** The nodes that do not know HOTKEYS are asked only once. */
   readonly #withoutHotKeys = new Set<string>();
   #lastFindings = new Set<string>();
 
-  constructor(access: Access, seed: string, hidesKeys: boolean) {
-    this.#peers = new Peers(access, PATIENCE_MS, [
-      ["CLIENT", "SETNAME", CLIENT_NAME],
-      ["READONLY"],
-    ]);
+  constructor(
+    access: Access,
+    seed: string,
+    hidesKeys: boolean,
+    own: OwnClients = new OwnClients(),
+  ) {
+    this.#own = own;
+    this.pulse = new Pulse(new OwnPeers(own, access, LOGIN_PATIENCE_MS));
+    this.#peers = new OwnPeers(own, access, PATIENCE_MS, [["READONLY"]]);
+    this.#peers.failureOf = (address) => this.pulse.failureOf(address, PATIENCE_MS);
+    this.#stopPulse = repeat(PULSE_MS, () => this.#takePulse());
     this.#seed = seed;
     this.hidesKeys = hidesKeys;
     this.picture = this.#poll();
-    this.#next = this.picture;
     void this.#keepPolling();
   }
 
   async #keepPolling(): Promise<void> {
-    for (;;) {
-      await this.#next.catch(() => undefined);
-      if (this.#peers.isClosed) return;
-      this.picture = this.#next;
-      const pauseMs = this.#round < this.#quickUntil ? QUICK_ROUND_MS : ROUND_MS;
-      this.#next = sleep(pauseMs).then(() => this.#poll());
+    await this.picture.catch(() => undefined);
+    while (!this.#peers.isClosed) {
+      await sleep(this.#round < this.#quickUntil ? QUICK_ROUND_MS : ROUND_MS);
+      const next = this.#poll();
+      await next.catch(() => undefined);
+      this.picture = next;
+      this.#publish();
     }
+  }
+
+  #publish(): void {
+    this.#edition++;
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+
+  #takePulse(): void {
+    const nodes = this.view?.members ?? [];
+    // The address of a node that has failed may be another's by now.
+    const listed = nodes.filter(
+      ({ flags }) => !flags.includes("fail") && !flags.includes("noaddr"),
+    );
+    this.pulse.tick(listed.map(({ address }) => address));
+    const before = this.#silent.join();
+    this.#silent = [];
+    for (const { address, id } of listed) {
+      const sinceMs = this.pulse.silentSince(address);
+      if (sinceMs === null) continue;
+      this.#silent.push(address);
+      this.chronicle.noteSilence(id, sinceMs);
+    }
+    if (this.#silent.join() !== before) this.#publish();
   }
 
   /** The latest picture, or the next one if the caller has seen this round. */
   async pictureAfter(round: number): Promise<Picture> {
-    const picture = await this.picture;
-    return picture.round === round ? this.#next : picture;
+    if (round === this.#edition) await this.#changed.promise;
+    const edition = this.#edition;
+    const picture = withSilence(await this.picture, this.#silent);
+    return { ...picture, round: edition, ageMs: Math.round(nowMs() - this.#takenMs) };
   }
 
   stop(): void {
+    this.#stopPulse();
+    this.pulse.stop();
     this.#peers.close();
   }
 
@@ -173,6 +221,7 @@ export class Watcher {
         this.#tracked.set(node.id, tracked);
       }
       tracked.hue = this.#tracked.get(node.primaryId ?? "")?.hue ?? tracked.hue;
+      tracked.sample.follow(node.slots);
       if (isUp(node)) tracked.name = node.name;
       else node.name = tracked.name;
     }
@@ -180,6 +229,7 @@ export class Watcher {
 
   async #poll(): Promise<Picture> {
     const view = await survey(this.#peers, this.#seed, this.view);
+    const takenMs = nowMs();
     const roles = (of: View | null) =>
       of?.members.map(({ id, primaryId, silence }) => [id, primaryId, silence]).join();
     const isSlow = this.#round++ % SLOW_EVERY === 0;
@@ -198,27 +248,34 @@ export class Watcher {
     await this.#panel("slots", [view], async () =>
       moves.push(...(await this.#readSlotMoves(view, moving))),
     );
-    await this.#panel("events", [view], async () => moves.push(...(await this.#readScopes(view))));
+    await this.#panel("events", [view], async () =>
+      moves.push(...(await this.#quorum.read(this.#peers, view, this.chronicle))),
+    );
     const primaries = livePrimaries(view);
     // Members with scopes copy each other's keys, so the fullest one stands for all.
     const holders =
-      this.#scopes.length === 0
+      this.#quorum.scopes.length === 0
         ? primaries
         : [...primaries].sort((a, b) => keyCount(b) - keyCount(a)).slice(0, 1);
     // In the order of the colours, so that rows stay in place while slots move.
-    const nodes = view.members.map((node) => this.#card(view, node)).sort((a, b) => a.hue - b.hue);
+    const nodes = view.members
+      .map((node) => nodeCard(view, node, (each) => this.#of(each), this.#own))
+      .sort((a, b) => a.hue - b.hue);
     const paces = nodes
       .filter((node) => node.isUp && node.isPrimary)
       .map(({ hue, calls, p99 }) => [hue, { calls, p99 }]);
     if (this.#round > 1) this.#history.push({ unixMs: unixMs(), paces: Object.fromEntries(paces) });
     if (this.#history.length > HISTORY_ROUNDS) this.#history.shift();
+    this.#takenMs = takenMs;
     return {
-      round: this.#round,
+      round: this.#edition,
+      ageMs: 0,
       name: this.#seed,
       entrance: view.seed,
       silent: silentPrimaries(view).map(({ name }) => name),
       kind: kindOf(view),
       isCluster: view.members.some(({ busPort }) => busPort > 0),
+      isDown: isDown(view),
       nodes,
       findings: [
         ...this.#lastingFindings(view),
@@ -231,7 +288,7 @@ export class Watcher {
         holders.map((node) => ({ ...this.#of(node), keys: keyCount(node) })),
         this.#hottest,
       ),
-      scopes: this.#scopes,
+      scopes: this.#quorum.scopes,
       indexes: this.#indexes,
       moves,
       events: this.chronicle.entries(),
@@ -244,7 +301,7 @@ export class Watcher {
    */
   #lastingFindings(view: View): Picture["findings"] {
     const [all, before] = [
-      isCluster(view) ? findingsOf(view) : groupFindings(view),
+      isCluster(view) ? clusterFindings(view) : groupFindings(view),
       this.#lastFindings,
     ];
     this.#lastFindings = new Set(all.map(({ what }) => what));
@@ -268,7 +325,7 @@ export class Watcher {
   async #askOften(view: View): Promise<void> {
     const peers = this.#peers;
     await this.#panel("latency", view.members.filter(isUp), (node) =>
-      this.#of(node).meter.read(peers, node.address),
+      this.#of(node).meter.read(peers, node, this.#own),
     );
     await this.#panel("keys", this.hidesKeys ? [] : livePrimaries(view), (node) => {
       const replica = replicasOf(view, node).find(
@@ -311,12 +368,6 @@ export class Watcher {
     await this.#panel("events", servers.filter(isPrimary), (node) =>
       chronicle.readSlowLog(peers, node),
     );
-    const bigKeys = livePrimaries(view)
-      .flatMap((node) => this.#of(node).sample.biggest)
-      .map(({ id, bytes }) => ({ slot: slotOf(Buffer.from(id, "base64")), bytes }));
-    await this.#panel("slots", [view].filter(isCluster), () =>
-      this.#heat.read(peers, view, bigKeys),
-    );
     const hot: Parameters<typeof hotLines>[0][number][] = [];
     await this.#panel("hottest", servers.filter(isPrimary), async (node) => {
       const keys = this.#withoutHotKeys.has(node.id)
@@ -336,6 +387,12 @@ export class Watcher {
       }
     });
     this.#hottest = hotLines(hot);
+    const bigKeys = livePrimaries(view)
+      .flatMap((node) => this.#of(node).sample.biggest)
+      .map(({ id, bytes }) => ({ slot: slotOf(Buffer.from(id, "base64")), bytes }));
+    await this.#panel("slots", [view].filter(isCluster), () =>
+      this.#heat.read(peers, view, bigKeys, hot),
+    );
   }
 
   /** Also fills `moving` with the target of each slot. */
@@ -359,55 +416,5 @@ export class Watcher {
         detail: named(slots, "is moving", "are moving"),
       };
     });
-  }
-
-  /** Returns the running moves of scopes. */
-  async #readScopes(view: View): Promise<Picture["moves"]> {
-    const members = view.members.filter(({ info }) => "quorum_state" in info);
-    const ask = async ({ address }: Member, word: string) =>
-      itemsOf(await this.#peers.ask(address, "SCOPE", word)).map(fieldsOf);
-    const before = this.#scopes;
-    this.#scopes = members.length === 0 ? [] : await ask(members[0]!, "LIST");
-    for (const { prefix, owner, epoch } of this.#scopes) {
-      const old = before.find((scope) => scope["prefix"] === prefix);
-      if (old && owner && old["owner"] !== owner)
-        this.chronicle.add(`${owner} writes ${prefix}`, `from epoch ${epoch} on`);
-    }
-    const moves =
-      this.#scopes.length === 0
-        ? []
-        : (await Promise.all(members.map((node) => ask(node, "MOVES")))).flat();
-    const running = moves.filter(({ state }) => state === "copying" || state === "quiescing");
-    return [...new Map(running.map((move) => [move["prefix"], move])).values()].map(
-      ({ prefix, from, to, state, keys, bytes }) => ({
-        title: `${prefix} ${from} → ${to}`,
-        detail: `${state}: ${grouped(Number(keys))} keys, ${size(Number(bytes))}`,
-      }),
-    );
-  }
-
-  #card(view: View, node: Member): NodeCard {
-    const { hue, meter } = this.#of(node);
-    const sharers = view.members.filter(
-      ({ info }) => info["run_id"] === node.info["run_id"],
-    ).length;
-    return {
-      id: node.id,
-      name: node.name,
-      address: node.address,
-      hue,
-      isPrimary: isPrimary(node),
-      isUp: isUp(node),
-      state: stateOf(view, node, "in sync"),
-      slots: node.slots.length,
-      keys: keyCount(node),
-      expiring: keyCount(node, "expires"),
-      memory: figure(node, "used_memory"),
-      maxmemory: figure(node, "maxmemory") / sharers,
-      clients: figure(node, "connected_clients"),
-      waiting: figure(node, "blocked_clients"),
-      calls: isUp(node) ? meter.calls : 0,
-      p99: isUp(node) ? meter.p99 : null,
-    };
   }
 }

@@ -51,7 +51,11 @@ export function AddForm(props: { type: string | null; add(addition: Addition): P
         </>
       )}
       {partLabel && <input name="part" aria-label={partLabel} placeholder={partLabel} />}
-      <textarea name="text" aria-label={textLabel} placeholder={textLabel} rows={2} />
+      {type === "zset" ? (
+        <input name="text" aria-label={textLabel} placeholder={textLabel} />
+      ) : (
+        <textarea name="text" aria-label={textLabel} placeholder={textLabel} rows={2} />
+      )}
       <button type="submit" class="button">
         Add
       </button>

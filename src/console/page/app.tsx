@@ -3,8 +3,8 @@ import "./frame.css";
 import "./panels.css";
 import "./documents.css";
 import { render } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import { counted } from "../../tool/wording.ts";
+import { useEffect, useMemo, useState } from "preact/hooks";
+import { counted, duration } from "../../tool/wording.ts";
 import { type Denial, STATUS, TOKEN_CODE } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { CommandTab } from "./command-tab.tsx";
@@ -19,6 +19,9 @@ import { go, useUrl } from "./url-state.ts";
 
 const TABS = ["Overview", "Keys", "Indexes", "Live", "Command"];
 const RETRY_MS = 750;
+/** A picture comes every second. Once it is this old, it no longer says how things are. */
+const OUTDATED_MS = 2500;
+const TICK_MS = 250;
 
 function usePicture() {
   const [seen, setSeen] = useState<Seen | null>(null);
@@ -107,15 +110,31 @@ function TokenLogin({ reason, retry }: { reason: string; retry(): void }) {
   );
 }
 
-function Health({ seen: { findings, mayWrite }, isStale }: { seen: Seen; isStale: boolean }) {
+function useAgeMs(seen: Seen): number {
+  const takenMs = useMemo(() => performance.now() - seen.ageMs, [seen]);
+  const [, setTicks] = useState(0);
+  useEffect(() => {
+    const timer = setInterval(() => setTicks((old) => old + 1), TICK_MS);
+    return () => clearInterval(timer);
+  }, []);
+  return performance.now() - takenMs;
+}
+
+function Health({ seen, hasFailed }: { seen: Seen; hasFailed: boolean }) {
+  const { findings, mayWrite } = seen;
+  const ageMs = useAgeMs(seen);
+  const isOutdated = hasFailed || ageMs > OUTDATED_MS;
   const problems = findings.filter(({ level }) => level === "problem").length;
   const fine = findings.length === 0 ? "ok" : `ok, ${counted(findings.length, "finding")}`;
   const text = problems > 0 ? counted(problems, "problem") : fine;
   return (
     <>
-      <span class="name" role="status">
-        <i class={`dot ${isStale ? "problem" : (findings[0]?.level ?? "")}`} />
-        {isStale ? "no answer" : text}
+      <span class={isOutdated ? "name outdated" : "name"} role="status">
+        <i class={`dot ${isOutdated ? "problem" : (findings[0]?.level ?? "")}`} />
+        {isOutdated && (hasFailed || problems === 0) ? "no answer" : text}
+        {isOutdated && (
+          <small class="wide" aria-hidden="true">{`as of ${duration(ageMs)} ago`}</small>
+        )}
       </span>
       <span>{mayWrite ? "writes allowed" : "read-only"}</span>
     </>
@@ -174,7 +193,7 @@ function App() {
           ))}
         </nav>
         <div class="end">
-          {seen && <Health seen={seen} isStale={failure !== null} />}
+          {seen && <Health seen={seen} hasFailed={failure !== null} />}
           <button type="button" aria-label="Switch between light and dark" onClick={switchTheme}>
             <Icon path="M10 2a8 8 0 0 1 0 16z" fill="currentColor" />
           </button>

@@ -3,11 +3,23 @@ import { useState } from "preact/hooks";
 import { type Denial, STATUS } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { CommandLine } from "./command-line.tsx";
-import { Card } from "./parts.tsx";
+import { Card, useFocus } from "./parts.tsx";
 import { post, type Seen } from "./requests.ts";
 
 const ANSWERS_MAX = 50;
 const HISTORY_MAX = 200;
+
+function Confirmation({ seen }: { seen: Seen }) {
+  return (
+    <input
+      ref={useFocus<HTMLInputElement>()}
+      name="confirmed"
+      aria-label="Confirmation"
+      placeholder={`Type ${seen.name} to confirm`}
+      autocomplete="off"
+    />
+  );
+}
 
 export function CommandTab({
   seen,
@@ -59,9 +71,7 @@ export function CommandTab({
             ))}
           </select>
           <CommandLine history={history} isShown={isShown} />
-          {needsConfirmation && (
-            <input name="confirmed" aria-label="Confirmation" autocomplete="off" />
-          )}
+          {needsConfirmation && <Confirmation seen={seen} />}
           <button type="submit" class="button">
             Send
           </button>

@@ -4,7 +4,8 @@
 import type { ComponentChildren } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { counted, size } from "../../tool/wording.ts";
-import { pathText, type Steps } from "../json-path.ts";
+import { visible, visibleLine } from "../escapes.ts";
+import { digestOf, pathText, type Steps, type Surroundings } from "../json-path.ts";
 import {
   type DocumentChange,
   type DocumentPage,
@@ -34,7 +35,9 @@ export type Tree = {
   readonly change: ((change: DocumentChange) => Promise<unknown>) | null;
 };
 
-type Props = { tree: Tree; steps: Steps; value: JsonValue };
+/** `within` is the outermost array around a value, or the largest part of it that the page has. */
+type Spot = { tree: Tree; steps: Steps; within: Surroundings | null };
+type Props = Spot & { value: JsonValue };
 
 const PAGE = 100;
 /** An array of at least so many numbers is shown as a vector, not as a row for each. */
@@ -48,11 +51,17 @@ function isVector(type: string, children: readonly JsonChild[]): boolean {
   return type === "array" && children.length >= VECTOR_MIN && areNumbers;
 }
 
-function Children({ tree, steps, of }: { tree: Tree; steps: Steps; of: readonly JsonChild[] }) {
+function Children({ tree, steps, within, of }: Spot & { of: readonly JsonChild[] }) {
   return (
     <ul>
       {of.map((child) => (
-        <Branch key={child.step} tree={tree} steps={[...steps, child.step]} value={child} />
+        <Branch
+          key={child.step}
+          tree={tree}
+          steps={[...steps, child.step]}
+          within={within}
+          value={child}
+        />
       ))}
     </ul>
   );
@@ -76,17 +85,17 @@ function useShown({ memory: { shown } }: Tree, steps: Steps) {
   return [most, showMore] as const;
 }
 
-function KnownChildren({ tree, steps, of }: Parameters<typeof Children>[0]) {
+function KnownChildren({ tree, steps, within, of }: Parameters<typeof Children>[0]) {
   const [most, showMore] = useShown(tree, steps);
   return (
     <>
-      <Children tree={tree} steps={steps} of={of.slice(0, most)} />
+      <Children tree={tree} steps={steps} within={within} of={of.slice(0, most)} />
       {of.length > most && <More left={of.length - most} onClick={showMore} />}
     </>
   );
 }
 
-function FetchedContent({ tree, steps }: Omit<Props, "value">) {
+function FetchedContent({ tree, steps }: Omit<Spot, "within">) {
   const { pages, error, more } = usePages((cursor) => tree.load(steps, cursor), null, tree.version);
   const children = pages.flatMap((page) => page.children);
   const [most, showMore] = useShown(tree, steps);
@@ -95,8 +104,8 @@ function FetchedContent({ tree, steps }: Omit<Props, "value">) {
   }, [pages.length, most]);
   return (
     <>
-      {pages[0]?.text && <pre class="content">{pages[0].text}</pre>}
-      <Children tree={tree} steps={steps} of={children} />
+      {pages[0]?.text && <pre class="content">{visible(pages[0].text)}</pre>}
+      <Children tree={tree} steps={steps} within={null} of={children} />
       {more && <More left={pages.at(-1)!.count - children.length} onClick={showMore} />}
       {error && <p role="alert">{error}</p>}
     </>
@@ -109,19 +118,29 @@ function summaryOf({ bytes, text, type }: JsonValue, children: readonly JsonChil
     return `${counted(children.length, "number")}: ${preview(children.map((one) => one.text!))}`;
   if (type === "array") return `[ ${counted(children.length, "element")} ]`;
   if (type === "object") return `{ ${counted(children.length, "member")} }`;
-  return text.length > LINE_CHARACTERS_MAX ? `${text.slice(0, LINE_CHARACTERS_MAX)}…` : text;
+  return visible(
+    text.length > LINE_CHARACTERS_MAX
+      ? `${text.slice(0, LINE_CHARACTERS_MAX).toWellFormed()}…`
+      : text,
+  );
+}
+
+/** Two quotes stand for the empty name, so a name of two quotes gets an escape. */
+function nameOf(step: string | number = "$"): string {
+  if (step === "") return '""';
+  return step === '""' ? '\\x22"' : visibleLine(String(step));
 }
 
 /** A value's line, with the buttons and forms that change it. */
-function Line({ tree, steps, value, children }: Props & { children: ComponentChildren }) {
-  // An edit goes on from the value that it began with, whatever is loaded meanwhile.
-  const [mode, setMode] = useState<"rest" | "add" | { old: string }>("rest");
+function Line({ tree, steps, within, value, children }: Props & { children: ComponentChildren }) {
+  // A form goes on from what it began with, whatever is loaded meanwhile. An addition has no `old`.
+  const [mode, setMode] = useState<{ old: string | null; within: Spot["within"] } | null>(null);
   const { change } = tree;
   if (change === null) return <div class="line">{children}</div>;
   const path = pathText(steps);
   const old = value.bytes <= EDITED_BYTES_MAX ? value.text : null;
   const isContainer = value.type === "array" || value.type === "object";
-  const close = (): void => setMode("rest");
+  const close = (): void => setMode(null);
   const tool = (name: string, onClick: () => void) => (
     <button
       type="button"
@@ -131,10 +150,16 @@ function Line({ tree, steps, value, children }: Props & { children: ComponentChi
       {name}
     </button>
   );
-  const remove = (): Promise<unknown> => change({ kind: "remove", steps, old: old! });
+  const remove = (): Promise<unknown> => change({ kind: "remove", steps, within, old: old! });
   const add = (text: string, name: string): Promise<unknown> => {
     tree.memory.folds.set(path, true);
-    return change({ kind: "insert", steps, name: value.type === "object" ? name : null, text });
+    return change({
+      kind: "insert",
+      steps,
+      within: mode!.within,
+      name: value.type === "object" ? name : null,
+      text,
+    });
   };
   return (
     <>
@@ -142,15 +167,23 @@ function Line({ tree, steps, value, children }: Props & { children: ComponentChi
         {children}
         <span class={`tools ${steps.length === 0 ? "shown" : ""}`}>
           {old === null && <small>too large to edit {isContainer ? "as a whole" : "here"}</small>}
-          {old !== null && tool("Edit", () => setMode({ old }))}
+          {old !== null && tool("Edit", () => setMode({ old, within }))}
           {isContainer &&
-            tool(value.type === "array" ? "Append" : "Add member", () => setMode("add"))}
+            tool(value.type === "array" ? "Append" : "Add member", () =>
+              setMode({ old: null, within }),
+            )}
           {old !== null && steps.length > 0 && (
-            <ConfirmedButton key={old} label="Remove" class="" subject={path} onConfirm={remove} />
+            <ConfirmedButton
+              key={`${within?.digest} ${old}`}
+              label="Remove"
+              class=""
+              subject={path}
+              onConfirm={remove}
+            />
           )}
         </span>
       </div>
-      {typeof mode === "object" && (
+      {typeof mode?.old === "string" && (
         <JsonEditor
           text={
             isVector(value.type, childrenOf(mode.old))
@@ -158,11 +191,13 @@ function Line({ tree, steps, value, children }: Props & { children: ComponentChi
               : indented(mode.old)
           }
           verb="Save"
-          save={(text) => change({ kind: "replace", steps, old: mode.old, text })}
+          save={(text) =>
+            change({ kind: "replace", steps, within: mode.within, old: mode.old!, text })
+          }
           close={close}
         />
       )}
-      {mode === "add" && (
+      {mode?.old === null && (
         <JsonEditor text="" hasName={value.type === "object"} verb="Add" save={add} close={close} />
       )}
     </>
@@ -174,6 +209,12 @@ function Branch(props: Props) {
   const { text, type } = value;
   const path = pathText(steps);
   const children = useMemo(() => (text === null ? [] : childrenOf(text)), [text]);
+  const own = useMemo(
+    () => (props.within || text === null ? null : { depth: steps.length, digest: digestOf(text) }),
+    [text, props.within === null],
+  );
+  const within = props.within ?? (steps.some(Number.isInteger) ? own : null);
+  const inner = within ?? (type === "array" ? own : null);
   const showsNumbers = isVector(type, children);
   const isLongString = type === "string" && text !== null && text.length > LINE_CHARACTERS_MAX;
   const folds = text === null || children.length > 0 || isLongString;
@@ -184,21 +225,21 @@ function Branch(props: Props) {
     tree.memory.folds.set(path, !isOpen);
     setToggles(toggles + 1);
   };
-  const name = <code>{steps.at(-1) === "" ? '""' : (steps.at(-1) ?? "$")}</code>;
+  const name = <code>{nameOf(steps.at(-1))}</code>;
   const content = (): ComponentChildren => {
     if (text === null) return <FetchedContent tree={tree} steps={steps} />;
     if (showsNumbers) return <pre class="content">{text.slice(1, -1).replaceAll(",", ", ")}</pre>;
-    if (isLongString) return <pre class="content">{text}</pre>;
-    return <KnownChildren tree={tree} steps={steps} of={children} />;
+    if (isLongString) return <pre class="content">{visible(text)}</pre>;
+    return <KnownChildren tree={tree} steps={steps} within={inner} of={children} />;
   };
   return (
     <li>
-      <Line {...props}>
+      <Line {...props} within={within}>
         {folds ? (
           <button
             type="button"
             class="step-name"
-            title={path}
+            title={visibleLine(path)}
             aria-label={path}
             aria-expanded={isOpen}
             onClick={toggle}
@@ -206,7 +247,7 @@ function Branch(props: Props) {
             {name}
           </button>
         ) : (
-          <span class="step-name" title={path}>
+          <span class="step-name" title={visibleLine(path)}>
             {name}
           </span>
         )}
@@ -220,7 +261,7 @@ function Branch(props: Props) {
 export function JsonTree({ tree, root }: { tree: Tree; root: JsonValue }) {
   return (
     <ul class="tree" aria-label="Document">
-      <Branch tree={tree} steps={[]} value={root} />
+      <Branch tree={tree} steps={[]} within={null} value={root} />
     </ul>
   );
 }

@@ -1,9 +1,11 @@
 /** Keys that open as values. */
 import { useEffect, useRef } from "preact/hooks";
-import { duration, size } from "../../tool/wording.ts";
+import { size } from "../../tool/wording.ts";
+import { visibleLine } from "../escapes.ts";
 import { type Key, type KeyPage, typeName } from "../picture.ts";
 import { Table, tint } from "./parts.tsx";
 import type { Seen } from "./requests.ts";
+import { expiryText, msLeft } from "./time-to-live.ts";
 
 export type Choice = {
   seen: Seen;
@@ -58,12 +60,12 @@ export function KeyTable({ seen, keys, chosen, choose }: Choice & Pick<KeyPage, 
             </button>
             {key.fields?.map(([name, text]) => (
               <small key={name} class="field cut">
-                <b>{name}</b> {text}
+                <b>{visibleLine(name)}</b> {text}
               </small>
             ))}
           </td>
           <td class="soft wide">{typeName(key.type)}</td>
-          <td class="n soft wide">{key.ttlMs < 0 ? "never" : `in ${duration(key.ttlMs)}`}</td>
+          <td class="n soft wide">{expiryText(msLeft(key, key.ttlMs))}</td>
           <td class="n">{size(key.bytes)}</td>
         </tr>
       ))}

@@ -1,9 +1,10 @@
 /** The changes to a key as a whole: its expiry, its name, and its deletion. */
-import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Api, KeyChange } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { ConfirmedButton } from "./confirmation.tsx";
 import { Button, useFocus } from "./parts.tsx";
+import { msLeft } from "./time-to-live.ts";
 
 type Change = (change: KeyChange) => Promise<void>;
 
@@ -38,8 +39,7 @@ export function KeyTools({
   const [isRenaming, setRenaming] = useState(false);
   const box = useRef<HTMLInputElement>(null);
   const hasDraft = useRef(false);
-  const expiryMs = useMemo(() => performance.now() + page.ttlMs, [page]);
-  const secondsLeft = Math.max(1, Math.ceil((expiryMs - performance.now()) / 1000));
+  const secondsLeft = Math.max(1, Math.ceil(msLeft(page, page.ttlMs) / 1000));
   useLayoutEffect(() => {
     if (box.current === null) hasDraft.current = false;
     else if (!hasDraft.current && box.current !== document.activeElement)

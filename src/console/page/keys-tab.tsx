@@ -18,12 +18,17 @@ const KEYS_WANTED = 100;
 /** "user:2" comes before "user:10". */
 const ORDER = new Intl.Collator("en", { numeric: true });
 
-function KeyList({ filter, ...choice }: Choice & { filter: KeyFilter }) {
-  const { pages, error, more } = usePages((cursor) => post("keys", { ...filter, cursor }));
+/** A new `version` loads as many pages again. */
+function KeyList({ filter, version, ...choice }: Choice & { filter: KeyFilter; version: number }) {
+  const { pages, error, more } = usePages(
+    (cursor) => post("keys", { ...filter, cursor }),
+    null,
+    version,
+  );
   const keys = distinctKeys(pages).sort((a, b) => ORDER.compare(a.name, b.name));
   useEffect(() => {
-    if (keys.length < KEYS_WANTED) more?.();
-  }, [pages.length]);
+    if (keys.length < KEYS_WANTED && !error) more?.();
+  }, [pages]);
   const isWord = !/[*?[]/.test(filter.pattern);
   return (
     <>
@@ -162,7 +167,7 @@ export function KeysTab({
           </button>
         </Form>
         <p class="ask">
-          <DatabaseChoice database={database} version={sum(seen.nodes, ({ keys }) => keys)} />
+          <DatabaseChoice database={database} version={sum(seen.nodes, ({ keys }) => keys ?? 0)} />
           <TypeChoice type={type} />
         </p>
         {seen.mayWrite && (
@@ -178,7 +183,8 @@ export function KeysTab({
           </div>
         )}
         <KeyList
-          key={`${searches} ${listKey} ${seen.silent}`}
+          key={`${listKey} ${seen.silent}`}
+          version={searches}
           seen={seen}
           filter={filter}
           chosen={chosen}

@@ -1,7 +1,7 @@
 /** All nodes side by side, and how evenly the primaries share the load. */
 import { amount, duration, grouped, size, sum } from "../../tool/wording.ts";
 import type { NodeCard } from "../picture.ts";
-import { Bar, Card, type Panel, Table, tint } from "./parts.tsx";
+import { Bar, Card, type Panel, Table, tint, worded } from "./parts.tsx";
 
 /** A figure this many times the mean is bold. */
 const SKEW = 1.5;
@@ -19,13 +19,16 @@ function Share({
   word,
   names,
 }: { node: NodeCard; all: NodeCard[] } & (typeof COLUMNS)[number]) {
-  const values = all.map((each) => each[field]);
+  const values = all.flatMap((each) => each[field] ?? []);
   const mean = sum(values, Number) / values.length;
-  const text = word(node[field]);
+  const value = node[field];
+  const text = worded(value, word);
   return (
     <td class={names}>
-      {mean > 0 && node[field] >= SKEW * mean ? <b>{text}</b> : text}
-      {all.length > 1 && <Bar value={node[field]} tick={mean} most={Math.max(...values)} />}
+      {value !== null && mean > 0 && value >= SKEW * mean ? <b>{text}</b> : text}
+      {value !== null && all.length > 1 && (
+        <Bar value={value} tick={mean} most={Math.max(...values)} />
+      )}
     </td>
   );
 }

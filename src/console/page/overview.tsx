@@ -1,6 +1,7 @@
 /** The first tab. Each panel answers one question. */
 import { amount, counted, duration, grouped, size, sum } from "../../tool/wording.ts";
-import type { Happening, Running } from "../picture.ts";
+import { visibleLine } from "../escapes.ts";
+import type { Failed, Figure, Happening, Running } from "../picture.ts";
 import { ActionButton } from "./action.tsx";
 import { showIndex } from "./indexes-tab.tsx";
 import { NodesPanel } from "./nodes-panel.tsx";
@@ -16,8 +17,9 @@ import {
   tint,
   Unanswered,
   useChoice,
+  worded,
 } from "./parts.tsx";
-import { post } from "./requests.ts";
+import { post, type Seen } from "./requests.ts";
 import { SlotsPanel } from "./slots-panel.tsx";
 
 const DAY_MS = 86_400_000;
@@ -50,32 +52,34 @@ function Totals({ seen }: Panel) {
   const primaries = nodes.filter(({ isPrimary, isUp }) => isPrimary && isUp);
   const total = (
     name: "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting",
-  ) => sum(primaries, (node) => node[name]);
-  const keys = areCopies ? Math.max(0, ...primaries.map((node) => node.keys)) : total("keys");
+  ): Figure => {
+    const values = primaries.flatMap((node) => node[name] ?? []);
+    if (values.length === 0 || values.length < primaries.length) return null;
+    const isOfKeys = name === "keys" || name === "expiring";
+    return areCopies && isOfKeys ? Math.max(...values) : sum(values, Number);
+  };
+  const share = (expiring: number) => `${Math.round((100 * expiring) / (total("keys") || 1))} %`;
+  const isLimited = primaries.every(({ maxmemory }) => maxmemory !== 0);
   const figures = [
-    [
-      "Keys",
-      amount(keys),
-      `${Math.round((100 * total("expiring")) / (total("keys") || 1))} % expire`,
-    ],
+    ["Keys", total("keys"), amount, `${worded(total("expiring"), share)} expire`],
     [
       "Memory",
-      size(total("memory")),
-      primaries.every(({ maxmemory }) => maxmemory > 0)
-        ? `of ${size(total("maxmemory"))}`
-        : "no limit",
+      total("memory"),
+      size,
+      isLimited ? `of ${worded(total("maxmemory"), size)}` : "no limit",
     ],
-    ["Calls", amount(total("calls")), "a second"],
-    ["Clients", grouped(total("clients")), `${grouped(total("waiting"))} waiting`],
-  ];
+    ["Calls", total("calls"), amount, "a second"],
+    ["Clients", total("clients"), grouped, `${worded(total("waiting"), grouped)} waiting`],
+  ] as const;
   return (
     <dl class="card totals">
-      {figures.map(([name, value, more]) => (
+      {figures.map(([name, value, word, more]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>
-            {primaries.length === 0 ? "unknown" : value}{" "}
-            <small>{primaries.length === 0 ? "no primary answers" : more}</small>
+            {value !== null && seen.silent.length > 0 && "≥ "}
+            {worded(value, word)}{" "}
+            <small>{primaries.length === 0 ? "no primary answers" : value !== null && more}</small>
           </dd>
         </div>
       ))}
@@ -127,7 +131,23 @@ function Job({ title, step, progress, isStopping, isPaused }: Running) {
   );
 }
 
-function RunningNow({ seen: { running, moves, isCluster, entrance }, showPlan }: Panel) {
+function FailedJob({ title, reason, slots, slotsLeft, mayWrite }: Failed & { mayWrite: boolean }) {
+  return (
+    <div class="job">
+      <p class="failure">
+        <b>{title} has failed.</b>
+      </p>
+      <p>{reason}</p>
+      {slots > 0 && (
+        <p class="soft">{`Not moved: ${grouped(slotsLeft)} of ${counted(slots, "slot")}.`}</p>
+      )}
+      {mayWrite && <ActionButton action={() => post("dismiss", {})}>Dismiss</ActionButton>}
+    </div>
+  );
+}
+
+function RunningNow({ seen, showPlan }: Panel) {
+  const { running, failed, moves, isCluster, entrance } = seen;
   const isIdle = running === null && moves.length === 0;
   return (
     <Card
@@ -152,7 +172,8 @@ function RunningNow({ seen: { running, moves, isCluster, entrance }, showPlan }:
           </div>
         ))
       )}
-      {isIdle && <p class="soft">Nothing is moving.</p>}
+      {failed && <FailedJob {...failed} mayWrite={seen.mayWrite} />}
+      {isIdle && !failed && <p class="soft">Nothing is moving.</p>}
     </Card>
   );
 }
@@ -220,7 +241,17 @@ function TopKeys({ seen }: Panel) {
   );
 }
 
+/** Who writes a scope now, and its state. Members remember an owner that can no longer write. */
+function writerOf({ nodes }: Seen, { owner, state }: Seen["scopes"][number]): [string, string] {
+  const node = nodes.find(({ name }) => name === owner);
+  if (node?.lacksQuorum || nodes.every(({ isUp, lacksQuorum }) => !isUp || lacksQuorum))
+    return ["nobody", "no quorum"];
+  if (node?.isUp === false) return ["unknown", `${owner} does not answer`];
+  return owner ? [owner, state!] : ["nobody", "no owner"];
+}
+
 function Scopes({ seen }: Panel) {
+  const rows = seen.scopes.map((scope) => [scope, ...writerOf(seen, scope)] as const);
   return (
     <Card title="Scopes" hint="who writes which keys">
       <Table
@@ -233,13 +264,13 @@ function Scopes({ seen }: Panel) {
           Epoch: "n wide",
         }}
       >
-        {seen.scopes.map(({ prefix, owner, writer, fallback, state, epoch }) => (
+        {rows.map(([{ prefix, writer, fallback, epoch }, owner, state]) => (
           <tr key={prefix}>
             <td class="fill cut">
-              <code>{prefix}*</code>
+              <code>{visibleLine(prefix!)}*</code>
             </td>
             <td>
-              <b>{owner || "nobody"}</b>
+              <b>{owner}</b>
             </td>
             <td class="soft wide">{writer}</td>
             <td class="soft wide">{fallback || "none"}</td>

@@ -1,6 +1,7 @@
 /** The small pieces that every panel uses. */
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { Figure } from "../picture.ts";
 import type { Seen } from "./requests.ts";
 
 const HUES = 8;
@@ -17,6 +18,11 @@ export function hueName(hue: number | null | undefined): string {
 /** The style that gives an element and its children a shard's colour. */
 export function tint(hue: number | null | undefined) {
   return { "--hue": `var(${hueName(hue)})` };
+}
+
+/** The one way to print a figure. */
+export function worded(figure: Figure, word: (value: number) => string): string {
+  return figure === null ? "unknown" : word(figure);
 }
 
 export function percent(part: number, whole: number): string {

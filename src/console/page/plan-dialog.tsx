@@ -1,7 +1,9 @@
 /** A plan of the cluster tool, with the same command for a terminal. */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { measured, type Plan } from "../../tool/cluster/plan.ts";
 import { grouped, size } from "../../tool/wording.ts";
+import { visible } from "../escapes.ts";
+import { type Api, type Denial, STATUS } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { Bar, Button, Table, tint, useChoice } from "./parts.tsx";
 import { post, type Seen } from "./requests.ts";
@@ -57,13 +59,13 @@ function Details({
         </Table>
       )}
       {notes.map((text) => (
-        <p key={text}>{text}</p>
+        <p key={text}>{visible(text)}</p>
       ))}
     </>
   );
 }
 
-/** `chosen` gets the flags of `zerohop cluster reshard`. */
+/** `chosen` gets the flags of `zerohop cluster reshard`, and none once a field has changed. */
 function SlotChoice({ seen, chosen }: { seen: Seen; chosen(flags: string[]): void }) {
   const send = (field: (name: string) => string): void => {
     const slots = field("slots")
@@ -74,8 +76,13 @@ function SlotChoice({ seen, chosen }: { seen: Seen; chosen(flags: string[]): voi
   };
   return (
     <Form class="ask" onSend={send}>
-      <input name="slots" aria-label="Slots to move" placeholder="Slots, such as 0-99,7000" />
-      <select name="to" aria-label="New owner">
+      <input
+        name="slots"
+        aria-label="Slots to move"
+        placeholder="Slots, such as 0-99,7000"
+        onInput={() => chosen([])}
+      />
+      <select name="to" aria-label="New owner" onChange={() => chosen([])}>
         {seen.nodes
           .filter(({ isPrimary, isUp }) => isPrimary && isUp)
           .map(({ address, name }) => (
@@ -89,6 +96,26 @@ function SlotChoice({ seen, chosen }: { seen: Seen; chosen(flags: string[]): voi
   );
 }
 
+type Outcome = { readonly plan?: Api["plan"][1]; readonly error?: string };
+
+/** The plan for exactly these words, which are null while the form is incomplete. */
+function usePlan(words: readonly string[] | null) {
+  const [last, setLast] = useState<Outcome & { of: unknown }>({ of: null });
+  useEffect(() => {
+    if (words === null) return;
+    let isCurrent = true;
+    post("plan", { words }).then(
+      (plan) => isCurrent && setLast({ of: words, plan }),
+      ({ message }) => isCurrent && setLast({ of: words, error: message }),
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [words]);
+  const outcome: Outcome = last.of === words ? last : {};
+  return { ...outcome, withdraw: (error: string) => setLast({ of: words, error }) };
+}
+
 export function PlanDialog({
   seen,
   words,
@@ -99,8 +126,7 @@ export function PlanDialog({
   close(): void;
 }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const [plan, setPlan] = useState<Plan | null>(null);
-  const [error, setError] = useState("");
+  const [attempt, setAttempt] = useState(0);
   const [by, choice] = useChoice(
     {
       slots: "Slots",
@@ -118,21 +144,14 @@ export function PlanDialog({
     " ",
   );
   useEffect(() => dialog.current!.showModal(), []);
-  useEffect(() => {
-    if (lacksSlots) return;
-    let isCurrent = true;
-    setPlan(null);
-    setError("");
-    post("plan", { words: line.split(" ") }).then(
-      (made) => isCurrent && setPlan(made),
-      ({ message }) => isCurrent && setError(message),
-    );
-    return () => {
-      isCurrent = false;
-    };
-  }, [line]);
+  const { plan, error, withdraw } = usePlan(
+    useMemo(() => (lacksSlots ? null : line.split(" ")), [line, slotFlags, attempt]),
+  );
   const start = (field: (name: string) => string) =>
-    post("run", { words: line.split(" "), confirmed: field("confirmed") }).then(close);
+    post("run", { id: plan!.id, confirmed: field("confirmed") }).then(close, (denial: Denial) => {
+      if (denial.status === STATUS.confirm) throw denial;
+      withdraw(denial.message);
+    });
   return (
     <dialog ref={dialog} onClose={close} aria-label="Plan">
       <div class="head">
@@ -161,6 +180,7 @@ export function PlanDialog({
         <button type="submit" class="button" disabled={!seen.mayWrite || !plan?.steps.length}>
           Start
         </button>
+        {error && <Button onClick={() => setAttempt(attempt + 1)}>Plan again</Button>}
         <Button onClick={() => dialog.current!.close()}>Close</Button>
       </Form>
     </dialog>

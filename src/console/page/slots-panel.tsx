@@ -1,8 +1,8 @@
 /** All 16384 slots in one picture. They run down each column, then to the right. */
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { measured } from "../../tool/cluster/plan.ts";
-import { SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
-import { Card, hueName, percent, tint, useChoice, useWidth } from "./parts.tsx";
+import { type Figure, SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
+import { Card, hueName, percent, tint, useChoice, useWidth, worded } from "./parts.tsx";
 import type { Seen } from "./requests.ts";
 
 const SLOTS = 16384;
@@ -16,7 +16,7 @@ function draw(
   canvas: HTMLCanvasElement,
   { rows, columns }: Grid,
   { seen, slots }: Props,
-  cells: readonly number[],
+  cells: readonly Figure[],
 ): void {
   const scale = Math.ceil(devicePixelRatio);
   canvas.width = columns * PITCH * scale;
@@ -31,7 +31,7 @@ function draw(
     ]),
   );
   // Strength goes by the median, so that one giant slot does not bleach the rest.
-  const filled = cells.filter(Boolean).sort((a, b) => a - b);
+  const filled = cells.flatMap((load) => load || []).sort((a, b) => a - b);
   const usual = Math.max(2, filled[filled.length >> 1] ?? 0);
   // Short ranges come last, so that a single slot shows in a cell that it shares.
   for (const { first, last, id, toId } of slots.ranges.toSorted(
@@ -91,9 +91,16 @@ export function SlotsPanel({ seen, slots }: Props) {
       CELLS - 1,
       Math.floor(offsetX / pitch) * rows + Math.floor(offsetY / pitch),
     );
-    const slot = cell * SLOTS_PER_CELL;
-    const owner = nodeOf(slots.ranges.find(({ last }) => slot <= last)?.id)?.name ?? "nobody";
-    canvas.current!.title = `slots ${slot}–${slot + SLOTS_PER_CELL - 1} of ${owner}, ${by}: ${measured(by, cells[cell] ?? 0)}`;
+    const [from, to] = [cell * SLOTS_PER_CELL, (cell + 1) * SLOTS_PER_CELL - 1];
+    const ranges = slots.ranges.filter(({ first, last }) => first <= to && last >= from);
+    const owners = ranges.map(({ first, last, id }) => {
+      const [low, high, node] = [Math.max(first, from), Math.min(last, to), nodeOf(id)];
+      const name = node === undefined ? "nobody" : node.name + (node.isUp ? "" : " (no answer)");
+      return `${low === high ? `slot ${low}` : `slots ${low}–${high}`} of ${name}`;
+    });
+    const load = ranges.every(({ id }) => nodeOf(id)?.isUp) ? (cells[cell] ?? null) : null;
+    const down = seen.isDown ? ". The whole cluster is down." : "";
+    canvas.current!.title = `${owners.join(", ")}, ${by}: ${worded(load, (n) => measured(by, n))}${down}`;
   };
   return (
     <Card

@@ -11,6 +11,7 @@ import { Button, Card, DraftInput } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
 import { SeriesDrawing } from "./series-chart.tsx";
 import { dateText } from "./series-text.ts";
+import { expiryText, msLeft } from "./time-to-live.ts";
 import { go, useUrl } from "./url-state.ts";
 import { ItemTest, StreamGroups } from "./value-extras.tsx";
 import { ValueRow } from "./value-row.tsx";
@@ -22,6 +23,8 @@ type Page = Api["value"][1];
 
 /** A search goes on by itself until it has found this many rows. */
 const ROWS_WANTED = 100;
+/** Timers overflow at 24 days, and a key whose expiry is renewed must not load without pause. */
+const [RELOAD_MS_MIN, RELOAD_MS_MAX] = [500, 86_400_000];
 /** By type: the names of its own order and of the reverse. */
 const ORDERS: Readonly<Record<string, readonly [string, string]>> = {
   list: ["from the head", "from the tail"],
@@ -72,6 +75,34 @@ function Facts({ facts }: { facts: readonly (readonly string[])[] }) {
   );
 }
 
+function noteOf(page: Page, i: number): string {
+  if (page.type === "TSDB-TYPE") return dateText(Number(page.rows[i]![0]));
+  const ms = msLeft(page, page.ttlsMs?.[i] ?? -1);
+  if (ms === Infinity) return page.notes?.[i] ?? "";
+  return `${ms > 0 ? "expires " : ""}${expiryText(ms)}`;
+}
+
+/** Calls `reload` when the key or one of its fields expires. */
+function useExpiry(pages: readonly Page[], reload: () => void): void {
+  useEffect(() => {
+    const left = pages.flatMap((page) =>
+      [page.ttlMs, ...(page.ttlsMs ?? [])].map((ttlMs) => msLeft(page, ttlMs)),
+    );
+    const ms = left.reduce((a, b) => Math.min(a, b), RELOAD_MS_MAX);
+    const timer = setTimeout(reload, Math.max(RELOAD_MS_MIN, ms));
+    return () => clearTimeout(timer);
+  }, [pages]);
+}
+
+/** The elements of a list that no other equals. They can be followed when their index changes. */
+function uniqueElements(pages: readonly Page[]): Set<string | undefined> {
+  const texts = pages.flatMap(({ rows, type }) =>
+    type === "list" ? rows.map((row) => row[1]) : [],
+  );
+  const groups = Map.groupBy(texts, (text) => text);
+  return new Set(texts.filter((text) => groups.get(text)!.length === 1));
+}
+
 function Rows(props: { place: Place; pages: readonly Page[]; change: Change | null }) {
   const { pages, ...rest } = props;
   const indents = useUrl("indent") !== "";
@@ -82,6 +113,7 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
       ),
     [pages],
   );
+  const unique = useMemo(() => uniqueElements(pages), [pages]);
   return (
     <>
       {hasJson && (
@@ -94,15 +126,20 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
           Indent JSON
         </label>
       )}
-      {pages.flatMap(({ binaries, handles, notes, parts, rows, type }, n) =>
+      {pages.flatMap(({ binaries, handles, parts, rows, type }, n) =>
         rows.map((row, i) => (
           <ValueRow
-            key={parts[i] ?? handles?.[i]?.reference ?? `${n} ${i}`}
+            key={
+              unique.has(row[1])
+                ? `= ${row[1]}`
+                : (parts[i] ?? handles?.[i]?.reference ?? `${n} ${i}`)
+            }
+            isFollowed={unique.has(row[1])}
             {...rest}
             indents={indents}
             row={row}
-            note={type === "TSDB-TYPE" ? dateText(Number(row[0])) : (notes?.[i] ?? "")}
-            isEntry={type === "stream"}
+            note={noteOf(pages[n]!, i)}
+            type={type}
             part={parts[i]!}
             binary={binaries?.[i] ?? null}
             handle={handles?.[i] ?? null}
@@ -129,6 +166,7 @@ function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
     else setVersion((old) => old + 1);
     changed();
   };
+  useExpiry(pages, () => setVersion((old) => old + 1));
   // The tools stay while other rows are loaded, so that they keep the focus.
   const [first, setFirst] = useState<Page | null>(null);
   if (pages[0] !== undefined && pages[0] !== first) setFirst(pages[0]);

@@ -10,11 +10,13 @@ import { BinaryValue } from "./vector-value.tsx";
 
 /** `part` is null for a row that cannot be edited. */
 type Content = { readonly row: readonly string[]; readonly part: string | null };
+type Draft = Content & { readonly reference: string | undefined };
 
 type Props = { readonly note: string } & Content & {
     place: Place;
-    /** Of a stream: fields and values follow its ID. */
-    isEntry: boolean;
+    type: string;
+    /** The row stays the same element of a list when its index changes. */
+    isFollowed: boolean;
     indents: boolean;
     binary: Binary | null;
     handle: RowHandle | null;
@@ -29,12 +31,24 @@ function textOf(shown: string): string {
   );
 }
 
-function Editor(props: Content & Pick<Props, "change"> & { close(): void }) {
+function Editor(props: Draft & Pick<Props, "change" | "type"> & { close(): void }) {
   const area = useFocus<HTMLTextAreaElement>();
   const old = textOf(props.row.at(-1)!);
   const save = async (field: (name: string) => string): Promise<void> => {
-    await props.change!({ kind: "edit", part: props.part!, old, text: field("text") });
+    await props.change!({
+      kind: "edit",
+      part: props.part!,
+      reference: props.reference,
+      old,
+      text: field("text"),
+    });
     props.close();
+  };
+  const press = (event: KeyboardEvent): void => {
+    if (event.key === "Escape") props.close();
+    if (event.key !== "Enter" || props.type !== "zset") return;
+    event.preventDefault();
+    area.current!.form!.requestSubmit();
   };
   return (
     <Form class="ask" onSend={save}>
@@ -43,9 +57,9 @@ function Editor(props: Content & Pick<Props, "change"> & { close(): void }) {
         ref={area}
         name="text"
         aria-label="New value"
-        rows={6}
+        rows={props.type === "zset" ? 1 : 6}
         defaultValue={old}
-        onKeyDown={({ key }) => key === "Escape" && props.close()}
+        onKeyDown={press}
       />
       <button type="submit" class="button">
         Save
@@ -60,24 +74,30 @@ export function ValueRow({
   change,
   handle,
   indents,
-  isEntry,
+  isFollowed,
   note,
   place,
+  type,
   ...first
 }: Props) {
   const [fetched, setFetched] = useState<{ of: Content["row"]; whole: Content } | null>(null);
   const whole = fetched?.of === first.row ? fetched.whole : null;
   // An edit goes on from the row that it began with, whatever is loaded meanwhile.
-  const [mode, setMode] = useState<"shown" | Content | "edited">("shown");
+  const [mode, setMode] = useState<"shown" | Draft | "edited">("shown");
   const box = useRef<HTMLDivElement>(null);
   // The button that had the focus is gone.
   useLayoutEffect(() => {
     if (mode === "edited" || (mode === "shown" && fetched !== null))
       box.current!.focus({ preventScroll: true });
   }, [mode, fetched]);
-  if (typeof mode === "object")
-    return <Editor {...mode} change={change} close={() => setMode("edited")} />;
   const { part, row } = whole ?? first;
+  const draft = { part, row, reference: handle?.reference };
+  if (typeof mode === "object") {
+    const moved = isFollowed && part !== null ? draft : mode;
+    return <Editor {...moved} type={type} change={change} close={() => setMode("edited")} />;
+  }
+  // The fields and values of an entry follow its ID.
+  const isEntry = type === "stream";
   const showAll = async (): Promise<void> =>
     setFetched({
       of: first.row,
@@ -96,7 +116,15 @@ export function ValueRow({
       {isEntry && <div class="entry">{cells.slice(1)}</div>}
       {note && <small class="soft">{note}</small>}
       {handle?.isCut && whole === null && <ActionButton action={showAll}>Show all</ActionButton>}
-      {change && part !== null && <Button onClick={() => setMode({ part, row })}>Edit</Button>}
+      {change && part !== null && <Button onClick={() => setMode(draft)}>Edit</Button>}
+      {change &&
+        part === null &&
+        binary === null &&
+        !isEntry &&
+        type !== "set" &&
+        row.at(-1)!.includes("\\x0d") && (
+          <small class="soft">no Edit: an editor would lose its \x0d</small>
+        )}
       {change && handle?.isRemovable && (
         <ConfirmedButton
           key={handle.reference}

@@ -23,6 +23,7 @@ import type { ApplySession } from "./apply-session.ts";
 import { type ParallelReplay, RUN_BYTES_MIN } from "./parallel-replay.ts";
 import { stopsReplay } from "./replay-errors.ts";
 
+const REPLAYED = statIndex("replay_commands");
 const UNEXPECTED = statIndex("unexpected_errors");
 const HASH = 35;
 const LF = 10;
@@ -160,7 +161,7 @@ export class LogApplier {
     store.setApplying(true);
     const at = this.take(chunk, view, start, end);
     store.setApplying(false);
-    dispatcher.count();
+    session.server.stats.add(REPLAYED, dispatcher.count());
     return at;
   }
 

@@ -11,6 +11,7 @@ import { ApplySession } from "./apply-session.ts";
 import { NONE, REQUEST_BYTES_MAX, ReplayBatch } from "./replay-batch.ts";
 import { stopsReplay } from "./replay-errors.ts";
 
+const REPLAYED = statIndex("replay_commands");
 const HELPED = statIndex("replay_helped_commands");
 
 export type RunnerParts = Pick<PersistenceParts, "context" | "dispatcher">;
@@ -51,7 +52,9 @@ export class BatchRunner {
     const dirty = stats.own(DIRTY);
     dispatcher.readClock();
     const groups = this.runGroups(first);
-    stats.add(HELPED, dispatcher.count());
+    const commands = dispatcher.count();
+    stats.add(REPLAYED, commands);
+    stats.add(HELPED, commands);
     this.batch.finish(groups, stats.own(DIRTY) - dirty);
   }
 

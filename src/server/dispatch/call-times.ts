@@ -122,6 +122,8 @@ export class CallTimes {
     if (keyFirst <= 0 || keyFirst >= args.count || args.length(keyFirst) >= BIG_ARGUMENT_BYTES)
       return;
     const { keySamples, slotUsec, store } = this.context;
+    // A replicated write counts on the server that took it from its client.
+    if (store.isApplying) return;
     const usec = Math.max(0, ms * 1000);
     slotUsec[args.slot[keyFirst]!]! += usec + (weight - 1) * Math.min(usec, FAST_USEC_MAX);
     if (weight === 1 && (this.unsampled = (this.unsampled + 1) % SAMPLE_EVERY) !== 0) return;

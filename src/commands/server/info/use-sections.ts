@@ -167,6 +167,7 @@ export const THREADS: Section = {
       ({ server }) => server.status.acceptMode,
     ),
     total("keyed_commands_local", "Commands with keys run by the thread that received them."),
+    total("replay_commands", "Commands that have repeated the writes of another server."),
     total(
       "replay_batched_commands",
       "Writes from a primary or the append-only file that were offered to all threads.",

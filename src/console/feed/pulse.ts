@@ -1,0 +1,86 @@
+/**
+ * Pings every node on a connection of its own, so that a silent one is noticed while a round still
+ * waits for it. The same connections check the login of each request.
+ */
+import { ConnectionError } from "../../client/client-errors.ts";
+import type { Peers } from "../../client/peers.ts";
+import { nowMs, unixMs, within } from "../../env/client-time.ts";
+
+export const PULSE_MS = 250;
+/** A node is pinged this long after its last answer, and is silent after that long without one. */
+const PAUSE_MS = 500;
+const SILENT_MS = 1500;
+/** After this time, the next node is asked about a login too. */
+const HEDGE_MS = 400;
+
+type Beat = {
+  isWaiting: boolean;
+  answeredMs: number;
+  /** The time of the first ping without an answer. */
+  owed: { readonly sinceMs: number; readonly unixMs: number } | null;
+  failure: Error | null;
+};
+
+export class Pulse {
+  readonly #peers: Peers;
+  readonly #beats = new Map<string, Beat>();
+
+  constructor(peers: Peers) {
+    this.#peers = peers;
+  }
+
+  /** Call it every `PULSE_MS`. */
+  tick(addresses: readonly string[]): void {
+    for (const address of this.#beats.keys())
+      if (!addresses.includes(address)) this.#beats.delete(address);
+    for (const address of addresses) {
+      const first = { isWaiting: false, answeredMs: -Infinity, owed: null, failure: null };
+      const beat = this.#beats.get(address) ?? first;
+      this.#beats.set(address, beat);
+      if (!beat.isWaiting && nowMs() - beat.answeredMs >= PAUSE_MS) void this.#ping(address, beat);
+    }
+  }
+
+  async #ping(address: string, beat: Beat): Promise<void> {
+    beat.isWaiting = true;
+    beat.owed ??= { sinceMs: nowMs(), unixMs: unixMs() };
+    beat.failure = await this.#peers.ask(address, "PING").then(
+      () => null,
+      (error) => (error instanceof ConnectionError ? error : null),
+    );
+    if (beat.failure === null) beat.owed = null;
+    beat.answeredMs = nowMs();
+    beat.isWaiting = false;
+  }
+
+  /** The Unix time since which a node has been silent, if that is at least `ms` ago. */
+  silentSince(address: string, ms: number = SILENT_MS): number | null {
+    const owed = this.#beats.get(address)?.owed;
+    return owed && nowMs() - owed.sinceMs >= ms ? owed.unixMs : null;
+  }
+
+  /** The error for a node that has been silent for `ms`. */
+  failureOf(address: string, ms: number): Error | null {
+    if (this.silentSince(address, ms) === null) return null;
+    const silence = new ConnectionError("LOST", `${address}: No reply within ${ms} ms`);
+    return this.#beats.get(address)!.failure ?? silence;
+  }
+
+  /** Whether the first of these nodes that answers still takes the login. */
+  async acceptsLogin(addresses: readonly string[]): Promise<boolean> {
+    const { username, password = "" } = this.#peers.access;
+    const isSilent = (address: string): number => Number(this.silentSince(address) !== null);
+    const asked: Promise<boolean>[] = [];
+    for (const address of addresses.toSorted((a, b) => isSilent(a) - isSilent(b))) {
+      const reply = this.#peers.ask(address, "AUTH", username || "default", password);
+      asked.push(reply.then(({ mark }) => mark === "+"));
+      const answer = await within(HEDGE_MS, Promise.any(asked)).catch(() => null);
+      if (answer !== null) return answer;
+    }
+    return Promise.any(asked).catch(() => false);
+  }
+
+  stop(): void {
+    this.#peers.close();
+  }
+}
