@@ -8,7 +8,7 @@ import { type ServerReply, treeOf } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf } from "../client/reply-values.ts";
 import { nowMs, repeat, unixMs, within } from "../env/client-time.ts";
 import { serversOf } from "./feed/survey.ts";
-import { type OwnClients, OwnPeers } from "./own-clients.ts";
+import { isPartOfInfo, type OwnClients, OwnPeers } from "./own-clients.ts";
 import { Denial, type LiveLine, type LivePage, type LiveRequest, STATUS } from "./picture.ts";
 import { SHOWN_BYTES, shown, shownQuoted } from "./shown-text.ts";
 
@@ -66,6 +66,7 @@ class LiveView {
   ): Promise<void> {
     const connection = await this.#peers.open(address);
     connection.onPush = (bytes, start) => heard(treeOf(bytes, start));
+    this.#own.noteSent(connection, [words]);
     checked(await connection.request(words, PATIENCE_MS));
     void connection.ended.then(() => this.close(`The connection to ${name} has ended.`));
   }
@@ -78,7 +79,7 @@ class LiveView {
     const isLocal = address.startsWith("unix:");
     const isOwn = (): boolean =>
       isLocal ? OWN_COMMANDS.test(words) : this.#own.has(node, address);
-    if (isOwn()) return;
+    if (isOwn() || isPartOfInfo(words.replaceAll('"', ""))) return;
     const client = isLocal ? "unix socket" : address || "replication";
     const source = `${label}${client}${database === "0" ? "" : ` db ${database}`}`;
     this.#add({ unixMs: unixMs(), isOwn, source, text: shownQuoted(words) });

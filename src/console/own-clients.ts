@@ -7,16 +7,25 @@ import type { Connection } from "../client/connection.ts";
 import { type Access, exchange, Peers, type Request } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { type Fields, infoOf, pairsOf, stringOf } from "../client/reply-values.ts";
-import { later } from "../env/client-time.ts";
+import { later, nowMs } from "../env/client-time.ts";
 
 /** The name keeps the console's own calls out of the slow calls that it shows. */
 export const CLIENT_NAME = "zerohop-console";
 /** Far longer than MONITOR takes to report a command. */
 const LINGER_MS = 3000;
+/** HOTKEYS samples the last minute, and leaves out these commands. */
+const SAMPLED_MS = 60_000;
+const UNSAMPLED = /^(type|pttl)$/;
+const KEY_CALLS_MAX = 1000;
 
 /** `owner` is the number of a shard owner, and undefined on any other port. */
 type Port = { readonly runId: string | undefined; readonly owner: string | undefined };
 type Held = Port & { readonly client: string | undefined };
+
+/** Whether a command is one that nodes send each other to answer the console's FT.INFO. */
+export function isPartOfInfo(line: string): boolean {
+  return /^ft\._(definitions|part \S+ ft\.info)\b/i.test(line);
+}
 
 function portOf(info: Fields): Port {
   return { runId: info["run_id"], owner: info["owner"] };
@@ -36,6 +45,8 @@ export class OwnClients {
   /** The number of live views. */
   monitors = 0;
   readonly #sent = new Map<string, Port & { readonly calls: Map<string, number> }>();
+  /** The latest calls on keys, the oldest first. */
+  readonly #keyCalls: { readonly key: Buffer; readonly ms: number }[] = [];
 
   has(node: Member, client: string): boolean {
     return this.held
@@ -55,16 +66,23 @@ export class OwnClients {
       .reduce((total, { calls }) => total + (calls.get(command) ?? 0), 0);
   }
 
+  /** How many of a key's samples in HOTKEYS may be the console's. */
+  samplesOf(key: Buffer): number {
+    return this.#keyCalls.filter((call) => nowMs() - call.ms < SAMPLED_MS && call.key.equals(key)).length;
+  }
+
   noteSent(connection: Connection, requests: readonly Request[]): void {
     const port = this.held.get(connection);
     if (port === undefined) return;
     const key = `${port.runId} ${port.owner}`;
     const calls = this.#sent.get(key)?.calls ?? new Map<string, number>();
     this.#sent.set(key, { ...port, calls });
-    for (const [word] of requests) {
+    for (const [word, key] of requests) {
       const command = String(word).toLowerCase();
       calls.set(command, (calls.get(command) ?? 0) + 1);
+      if (Buffer.isBuffer(key) && !UNSAMPLED.test(command)) this.#keyCalls.push({ key: Buffer.from(key), ms: nowMs() });
     }
+    this.#keyCalls.splice(0, this.#keyCalls.length - KEY_CALLS_MAX);
   }
 }
 

@@ -98,7 +98,7 @@ test("read-only is the program's rule, not the page's", async (t) => {
   }
   for (const line of ["monitor", "blpop k 0", "nonsense", "config nonsense", "get 'k"])
     assert.equal(await command(line), 400, line);
-  for (const line of ["get k", "info", "config get port"])
+  for (const line of ["get k", "info", "config get port", "module list"])
     assert.equal(await command(line), 200, line);
   assert.equal(await status("run", { words: ["fix", ""], confirmed }), 403);
   assert.equal(await status("plan", { words: ["add", "", "127.0.0.1:1"] }), 400);

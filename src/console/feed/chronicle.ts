@@ -22,7 +22,7 @@ import {
 import { unixMs } from "../../env/client-time.ts";
 import { counted, duration } from "../../tool/wording.ts";
 import { visibleLine } from "../escapes.ts";
-import { CLIENT_NAME } from "../own-clients.ts";
+import { CLIENT_NAME, isPartOfInfo } from "../own-clients.ts";
 import type { Happening } from "../picture.ts";
 import { shownLine } from "../shown-text.ts";
 
@@ -51,8 +51,6 @@ const SETTINGS = [
 const OWN_CALLS = /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync)$/i;
 /** What the nodes of a cluster ask each other, such as FT._PART. */
 const BETWEEN_NODES = /^(?:ft|ts)\._(?!list)/i;
-/** The parts of the console's own FT.INFO. */
-const PART_OF_INFO = /^ft\._\w+ (ft\.)?info\b/i;
 const TOOK_OVER = /taken over from (\w+) in epoch (\d+)/;
 /** Warnings that other entries tell better, and notices that are worth an entry. */
 const ROUTINE = /cluster is (up|down)|connect|socket/i;
@@ -152,7 +150,7 @@ export class Chronicle {
       ([, , , words, , name]) =>
         stringOf(name) !== CLIENT_NAME &&
         !OWN_CALLS.test(stringOf(itemsOf(words)[0])) &&
-        !PART_OF_INFO.test(itemsOf(words).map(stringOf).join(" ")),
+        !isPartOfInfo(itemsOf(words).map(stringOf).join(" ")),
     );
     const [, seconds, usec, words, address, name] =
       foreign.sort((a, b) => numberOf(b[2]) - numberOf(a[2]))[0] ?? [];

@@ -10,6 +10,7 @@ import { tagOf } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
 import { describeKey, keyInfo } from "../key-browser.ts";
 import { PREFIXES, prefixOf } from "../key-list.ts";
+import type { OwnClients } from "../own-clients.ts";
 import type { KeyInfo, KeyLine, Picture } from "../picture.ts";
 import { literal, shownLine } from "../shown-text.ts";
 
@@ -115,7 +116,7 @@ export type HotKey = {
 };
 
 /** Returns null if the server has HOTKEYS but tracks nothing. */
-export async function readHotKeys(peers: Peers, address: string): Promise<HotKey[] | null> {
+export async function readHotKeys(peers: Peers, address: string, own: OwnClients): Promise<HotKey[] | null> {
   const fields = mapOf(itemsOf(await peers.call(address, "HOTKEYS", "GET"))[0]);
   if (fields.size === 0) return null;
   const isCalls = fields.has("by-calls");
@@ -124,7 +125,7 @@ export async function readHotKeys(peers: Peers, address: string): Promise<HotKey
   const scale = (1000 * numberOf(fields.get("sample-ratio"))) / spanMs;
   // One or two samples are chance.
   return items.flatMap((key, i) =>
-    i % 2 === 0 && numberOf(items[i + 1]) > 2
+    i % 2 === 0 && numberOf(items[i + 1]) > 2 + own.samplesOf(bytesOf(key))
       ? { key: bytesOf(key), rate: numberOf(items[i + 1]) * scale, isCalls, spanMs }
       : [],
   );

@@ -30,12 +30,16 @@ class CallRate {
     let added = -Math.max(0, replayed - this.#replayed);
     this.#counts = new Map();
     this.used.clear();
-    for (const [command, all] of calls.filter(([name]) => !HOUSEKEEPING.test(name))) {
+    // After a reset, a command is not listed until its next call.
+    const listed = new Map([...before.keys().map((name) => [name, 0] as const), ...calls]);
+    for (const [command, all] of listed) {
+      if (HOUSEKEEPING.test(command)) continue;
       const old = before.get(command);
       const foreign = all - ownOf(command);
       // The console counts a call as it leaves, so `foreign` can dip. A reset lowers `all`.
-      const base = old === undefined ? 0 : all < old.all ? foreign : old.foreign;
-      this.#counts.set(command, { all, foreign: old ? Math.max(base, foreign) : foreign });
+      const isAnew = this.#lastMs === null || all < (old?.all ?? 0);
+      const base = isAnew ? foreign : (old?.foreign ?? 0);
+      this.#counts.set(command, { all, foreign: Math.max(base, foreign) });
       if (foreign <= base) continue;
       added += foreign - base;
       this.used.add(command);

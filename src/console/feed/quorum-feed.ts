@@ -47,7 +47,8 @@ export class QuorumFeed {
     for (const group of [...newest(primaries), ...this.scopes]) {
       const old = this.#owned.get(group["prefix"]);
       if (old?.["owner"] === group["owner"]) {
-        this.#owned.set(group["prefix"], { ...group, epoch: old!["epoch"]! });
+        // During a move, the writer changes before the owner does.
+        if (group["state"] === "stable") this.#owned.set(group["prefix"], { ...group, epoch: old!["epoch"]! });
         continue;
       }
       if (!group["owner"] || Number(group["epoch"]) <= Number(old?.["epoch"])) continue;

@@ -215,9 +215,8 @@ export class Watcher {
     for (const node of view.members) {
       let tracked = this.#tracked.get(node.id);
       if (tracked === undefined) {
-        const used = new Set([...this.#tracked.values()].map(({ hue }) => hue));
-        tracked = { hue: 0, name: node.name, meter: new PaceMeter(), sample: new KeySample() };
-        while (used.has(tracked.hue)) tracked.hue++;
+        const hue = this.#freeHue();
+        tracked = { hue, name: node.name, meter: new PaceMeter(), sample: new KeySample() };
         this.#tracked.set(node.id, tracked);
       }
       tracked.hue = this.#tracked.get(node.primaryId ?? "")?.hue ?? tracked.hue;
@@ -225,6 +224,20 @@ export class Watcher {
       if (isUp(node)) tracked.name = node.name;
       else node.name = tracked.name;
     }
+    // With scopes, a replica becomes a primary beside the one whose colour it had.
+    const taken = new Set<number>();
+    for (const node of livePrimaries(view).filter(({ info }) => "quorum_state" in info)) {
+      const tracked = this.#of(node);
+      if (taken.has(tracked.hue)) tracked.hue = this.#freeHue();
+      taken.add(tracked.hue);
+    }
+  }
+
+  #freeHue(): number {
+    const used = new Set(this.#tracked.values().map(({ hue }) => hue));
+    let hue = 0;
+    while (used.has(hue)) hue++;
+    return hue;
   }
 
   async #poll(): Promise<Picture> {
@@ -297,7 +310,8 @@ export class Watcher {
   }
 
   /**
-   * While slots move, nodes disagree for moments. So what `fix` would repair must be seen twice.
+   * While slots move, nodes disagree for moments. So what `fix` would repair must be seen twice,
+   * except for a silent node.
    */
   #lastingFindings(view: View): Picture["findings"] {
     const [all, before] = [
@@ -306,7 +320,7 @@ export class Watcher {
     ];
     this.#lastFindings = new Set(all.map(({ what }) => what));
     return all.filter(
-      ({ what, mend }) => mend?.[0] !== "fix" || this.#round === 1 || before.has(what),
+      ({ what, mend }) => mend?.[0] !== "fix" || what.includes("does not answer") || this.#round === 1 || before.has(what),
     );
   }
 
@@ -372,7 +386,7 @@ export class Watcher {
     await this.#panel("hottest", servers.filter(isPrimary), async (node) => {
       const keys = this.#withoutHotKeys.has(node.id)
         ? null
-        : await readHotKeys(peers, node.address).catch((error: Error) => {
+        : await readHotKeys(peers, node.address, this.#own).catch((error: Error) => {
             if (!error.message.startsWith("ERR unknown")) throw error;
             this.#withoutHotKeys.add(node.id);
             return null;

@@ -141,7 +141,7 @@ function FailedJob({ title, reason, slots, slotsLeft, mayWrite }: Failed & { may
       {slots > 0 && (
         <p class="soft">{`Not moved: ${grouped(slotsLeft)} of ${counted(slots, "slot")}.`}</p>
       )}
-      {mayWrite && <ActionButton action={() => post("dismiss", {})}>Dismiss</ActionButton>}
+      {mayWrite && <div class="ask"><ActionButton action={() => post("dismiss", {})}>Dismiss</ActionButton></div>}
     </div>
   );
 }
