@@ -68,7 +68,8 @@ export class OwnClients {
 
   /** How many of a key's samples in HOTKEYS may be the console's. */
   samplesOf(key: Buffer): number {
-    return this.#keyCalls.filter((call) => nowMs() - call.ms < SAMPLED_MS && call.key.equals(key)).length;
+    return this.#keyCalls.filter((call) => nowMs() - call.ms < SAMPLED_MS && call.key.equals(key))
+      .length;
   }
 
   noteSent(connection: Connection, requests: readonly Request[]): void {
@@ -80,7 +81,8 @@ export class OwnClients {
     for (const [word, key] of requests) {
       const command = String(word).toLowerCase();
       calls.set(command, (calls.get(command) ?? 0) + 1);
-      if (Buffer.isBuffer(key) && !UNSAMPLED.test(command)) this.#keyCalls.push({ key: Buffer.from(key), ms: nowMs() });
+      if (Buffer.isBuffer(key) && !UNSAMPLED.test(command))
+        this.#keyCalls.push({ key: Buffer.from(key), ms: nowMs() });
     }
     this.#keyCalls.splice(0, this.#keyCalls.length - KEY_CALLS_MAX);
   }

@@ -55,13 +55,15 @@ describe("the console under changes", needs("chromium"), () => {
     const expected: string[] = [];
     while (!expected[0]?.includes("theirs:last")) {
       const line = textOf((await monitor.next()).reply);
-      if (line.includes("theirs:"))
-        expected.unshift(line.replace(/^\S+ \[0 (\S+)\]/, "$1"));
+      if (line.includes("theirs:")) expected.unshift(line.replace(/^\S+ \[0 (\S+)\]/, "$1"));
     }
     await page.getByText("theirs:last").waitFor();
     const lines = await page.locator(".line").allTextContents();
     assert.equal(expected.length, 301);
-    assert.deepEqual(lines.map((line) => line.replace(/^\S+ /, "")), expected);
+    assert.deepEqual(
+      lines.map((line) => line.replace(/^\S+ /, "")),
+      expected,
+    );
   });
 
   test("a key and a field expire in view, and a draft follows its element", async (t) => {
@@ -164,7 +166,12 @@ describe("the console under changes", needs("chromium"), () => {
     await cluster.failover(heir);
     await cluster.settled();
     await event(page, /Hand-over.*has taken over/);
-    assert.equal(await panel(page, "What happened").getByText(/^Failover/).count(), 0);
+    assert.equal(
+      await panel(page, "What happened")
+        .getByText(/^Failover/)
+        .count(),
+      0,
+    );
     heir.pause();
     await event(page, new RegExp(`:${heir.port} stopped answering`));
     for (const node of cluster.nodes)

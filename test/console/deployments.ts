@@ -38,7 +38,13 @@ export const DEPLOYMENTS: Record<string, (t: TestContext) => Promise<Deployment>
   },
 };
 
-export async function visit(t: TestContext, browser: Browser, port: number) {
+export type Visit = {
+  readonly page: Page;
+  open(key: string): Promise<unknown>;
+  view(after?: number): Promise<Api["view"][1]>;
+};
+
+export async function visit(t: TestContext, browser: Browser, port: number): Promise<Visit> {
   const { stop, url } = await startConsole(port, "--allow-writes");
   const page = await openPage(t, browser, url, { viewport: { width: 1280, height: 800 } });
   t.after(stop);
@@ -51,8 +57,6 @@ export async function visit(t: TestContext, browser: Browser, port: number) {
   const open = (key: string) => page.goto(`${url}#tab=Keys&key=${encodeURIComponent(btoa(key))}`);
   return { open, page, view };
 }
-
-export type Visit = Awaited<ReturnType<typeof visit>>;
 
 /** SCREENSHOTS names a folder for pictures. */
 export async function look(page: Page, name: string): Promise<void> {

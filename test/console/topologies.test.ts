@@ -37,7 +37,10 @@ CHECKS.set("its own calls are in no figure, and a client's are counted once", as
   const calls = await callsByHue();
   assert.ok(Math.max(...calls) > 0.8 * sum(calls, Number), `one node served them: ${calls}`);
   const { hottest } = (await view()).keys;
-  assert.deepEqual(hottest.map(({ name }) => name), isOurs ? ["{b}hot"] : []);
+  assert.deepEqual(
+    hottest.map(({ name }) => name),
+    isOurs ? ["{b}hot"] : [],
+  );
   await look(page, `overview of ${where}`);
 });
 
@@ -84,14 +87,20 @@ CHECKS.set("different data looks different, in trees, replies and names", async 
     await client.call("JSON.SET", "{b}twins", "$", Buffer.from(JSON.stringify(twins)));
     await open("{b}twins");
     await page.getByText("{ 5 members }").waitFor();
-    assert.deepEqual(
-      await page.locator(".tree ul code").allInnerTexts(),
-      ["a b", "a  b", "a\\x09b", '""', '\\x22"'],
-    );
-    assert.deepEqual(
-      await page.locator(".tree ul pre").allInnerTexts(),
-      ['"x"', '"x\\xe2\\x80\\x8b"', '"x\\xc2\\xa0"', '"\\xef\\xbb\\xbfx"', '"x "'],
-    );
+    assert.deepEqual(await page.locator(".tree ul code").allInnerTexts(), [
+      "a b",
+      "a  b",
+      "a\\x09b",
+      '""',
+      '\\x22"',
+    ]);
+    assert.deepEqual(await page.locator(".tree ul pre").allInnerTexts(), [
+      '"x"',
+      '"x\\xe2\\x80\\x8b"',
+      '"x\\xc2\\xa0"',
+      '"\\xef\\xbb\\xbfx"',
+      '"x "',
+    ]);
     await look(page, `twins of ${where}`);
   }
   await open("{b}text");

@@ -116,7 +116,11 @@ export type HotKey = {
 };
 
 /** Returns null if the server has HOTKEYS but tracks nothing. */
-export async function readHotKeys(peers: Peers, address: string, own: OwnClients): Promise<HotKey[] | null> {
+export async function readHotKeys(
+  peers: Peers,
+  address: string,
+  own: OwnClients,
+): Promise<HotKey[] | null> {
   const fields = mapOf(itemsOf(await peers.call(address, "HOTKEYS", "GET"))[0]);
   if (fields.size === 0) return null;
   const isCalls = fields.has("by-calls");

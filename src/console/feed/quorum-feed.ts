@@ -48,7 +48,8 @@ export class QuorumFeed {
       const old = this.#owned.get(group["prefix"]);
       if (old?.["owner"] === group["owner"]) {
         // During a move, the writer changes before the owner does.
-        if (group["state"] === "stable") this.#owned.set(group["prefix"], { ...group, epoch: old!["epoch"]! });
+        if (group["state"] === "stable")
+          this.#owned.set(group["prefix"], { ...group, epoch: old!["epoch"]! });
         continue;
       }
       if (!group["owner"] || Number(group["epoch"]) <= Number(old?.["epoch"])) continue;

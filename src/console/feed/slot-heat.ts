@@ -157,7 +157,9 @@ export class SlotHeat {
       const total = sum(cells, Number);
       const slot = column.indexOf(Math.max(...column));
       const owner = view.owners[slot];
-      const isHot = by === "calls" && hot.some(({ isCalls, key, rate }) => isCalls && rate >= HOT_CALLS && slotOf(key) === slot);
+      const isHot =
+        by === "calls" &&
+        hot.some(({ isCalls, key, rate }) => isCalls && rate >= HOT_CALLS && slotOf(key) === slot);
       if (total < (isHot ? 1 : WORTH_A_LOOK[by]) || owner === undefined) continue;
       const isPeak = column[slot]! > total * PEAK_SHARE;
       const filler = isPeak ? await fillerOf(peers, owner, slot, by, hot) : null;

@@ -320,7 +320,11 @@ export class Watcher {
     ];
     this.#lastFindings = new Set(all.map(({ what }) => what));
     return all.filter(
-      ({ what, mend }) => mend?.[0] !== "fix" || what.includes("does not answer") || this.#round === 1 || before.has(what),
+      ({ what, mend }) =>
+        mend?.[0] !== "fix" ||
+        what.includes("does not answer") ||
+        this.#round === 1 ||
+        before.has(what),
     );
   }
 

@@ -19,7 +19,7 @@ import { go, useUrl } from "./url-state.ts";
 
 const TABS = ["Overview", "Keys", "Indexes", "Live", "Command"];
 const RETRY_MS = 750;
-/** A picture comes every second. Once it is this old, it no longer says how things are. */
+/** A picture comes every second. One of this age does not say how things are. */
 const OUTDATED_MS = 2500;
 const TICK_MS = 250;
 

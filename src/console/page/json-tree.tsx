@@ -131,6 +131,10 @@ function nameOf(step: string | number = "$"): string {
   return step === '""' ? '\\x22"' : visibleLine(String(step));
 }
 
+function draftOf(type: string, text: string): string {
+  return isVector(type, childrenOf(text)) ? text.replaceAll(",", ", ") : indented(text);
+}
+
 /** A value's line, with the buttons and forms that change it. */
 function Line({ tree, steps, within, value, children }: Props & { children: ComponentChildren }) {
   // A form goes on from what it began with, whatever is loaded meanwhile. An addition has no `old`.
@@ -185,11 +189,7 @@ function Line({ tree, steps, within, value, children }: Props & { children: Comp
       </div>
       {typeof mode?.old === "string" && (
         <JsonEditor
-          text={
-            isVector(value.type, childrenOf(mode.old))
-              ? mode.old.replaceAll(",", ", ")
-              : indented(mode.old)
-          }
+          text={draftOf(value.type, mode.old)}
           verb="Save"
           save={(text) =>
             change({ kind: "replace", steps, within: mode.within, old: mode.old!, text })

@@ -141,7 +141,11 @@ function FailedJob({ title, reason, slots, slotsLeft, mayWrite }: Failed & { may
       {slots > 0 && (
         <p class="soft">{`Not moved: ${grouped(slotsLeft)} of ${counted(slots, "slot")}.`}</p>
       )}
-      {mayWrite && <div class="ask"><ActionButton action={() => post("dismiss", {})}>Dismiss</ActionButton></div>}
+      {mayWrite && (
+        <div class="ask">
+          <ActionButton action={() => post("dismiss", {})}>Dismiss</ActionButton>
+        </div>
+      )}
     </div>
   );
 }
@@ -241,7 +245,7 @@ function TopKeys({ seen }: Panel) {
   );
 }
 
-/** Who writes a scope now, and its state. Members remember an owner that can no longer write. */
+/** Who writes a scope now, and its state. Members remember an owner that cannot write. */
 function writerOf({ nodes }: Seen, { owner, state }: Seen["scopes"][number]): [string, string] {
   const node = nodes.find(({ name }) => name === owner);
   if (node?.lacksQuorum || nodes.every(({ isUp, lacksQuorum }) => !isUp || lacksQuorum))
