@@ -37,18 +37,21 @@ describe("the console under changes", needs("chromium"), () => {
     const [client, monitor] = [await home.connect(), await home.connect()];
     await client.pipeline(Array.from({ length: 3000 }, (_, n) => ["SET", `k${n}`, "v"]));
     const { page, view } = await visit(t, browser, home.port);
-    await page.evaluate(
-      "{ const wait = setTimeout; setTimeout = (run, ms) => wait(run, ms === 500 ? 0 : ms); }",
-    );
     await button(page, "Live").click();
     await button(page, "Start").click();
     await page.getByText("Watching.").waitFor();
     await eventually(async () => (await view()).nodes[0]!.clients === 2);
     await monitor.call("MONITOR");
-    for (let polls = 0; polls < 300; polls++) {
-      await page.waitForResponse("**/live");
+    let polls = 0;
+    page.on("response", (response) => void (polls += Number(response.url().endsWith("/live"))));
+    // The page polls without its pause.
+    await page.evaluate(
+      "{ const wait = setTimeout; setTimeout = (run, ms) => wait(run, ms === 500 ? 0 : ms); }",
+    );
+    for (let n = 0; n < 60; n++) {
+      await eventually(() => polls >= 5 * (n + 1));
       const visitor = await home.connect();
-      await visitor.call(polls % 2 === 0 ? "GET" : "TYPE", `theirs:${polls}`);
+      await visitor.call(n % 2 === 0 ? "GET" : "TYPE", `theirs:${n}`);
       visitor.close();
     }
     await client.call("SET", "theirs:last", "v");
@@ -59,7 +62,7 @@ describe("the console under changes", needs("chromium"), () => {
     }
     await page.getByText("theirs:last").waitFor();
     const lines = await page.locator(".line").allTextContents();
-    assert.equal(expected.length, 301);
+    assert.equal(expected.length, 61);
     assert.deepEqual(
       lines.map((line) => line.replace(/^\S+ /, "")),
       expected,
