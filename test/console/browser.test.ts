@@ -278,6 +278,7 @@ describe("the console", needs("chromium"), () => {
     await cluster.failover(cluster.nodes[4]!);
     const entry = page.getByRole("listitem").filter({ hasText: /cache-5 has taken over/ });
     assert.doesNotMatch((await entry.textContent())!, /cache-1/);
+    assert.match((await entry.textContent())!, /Hand-over/);
   });
 
   test("asks for the server's password, and stores it nowhere", async (t) => {

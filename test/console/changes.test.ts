@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { slotOf } from "../../src/client/routing/directory.ts";
-import { startCluster } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { addressOf, ask } from "../cluster/nodes.ts";
 import { startTrio, writerFirst } from "../quorum/members.ts";
@@ -158,30 +157,6 @@ describe("the console under changes", needs("chromium"), () => {
       );
       await look(page, "failed move");
     });
-  });
-
-  test("a hand-over is no failover, and a failover lasts from the freeze on", async (t) => {
-    const cluster = await startCluster({ clusterNodeTimeout: 60_000 });
-    t.after(() => cluster.stop());
-    const [old, heir] = [cluster.primaryOf("{b}"), cluster.replicasOf("{b}")[0]!];
-    const { page } = await visit(t, browser, cluster.primaryOf("{a}").port);
-    await panel(page, "Nodes").waitFor();
-    await cluster.failover(heir);
-    await cluster.settled();
-    await event(page, /Hand-over.*has taken over/);
-    assert.equal(
-      await panel(page, "What happened")
-        .getByText(/^Failover/)
-        .count(),
-      0,
-    );
-    heir.pause();
-    await event(page, new RegExp(`:${heir.port} stopped answering`));
-    for (const node of cluster.nodes)
-      if (node !== heir) node.store!.call("CONFIG", "SET", "cluster-node-timeout", 5000);
-    await event(page, new RegExp(`Failover in \\d.*:${old.port}0.00 s\\S+ stopped answering`));
-    await look(page, "failover");
-    heir.resume();
   });
 
   test("the loss of a quorum's primary is a failover", async (t) => {

@@ -217,14 +217,14 @@ export class Chronicle {
     named: (text: string) => string,
   ): Required<Pick<Happening, "title" | "steps">> {
     const first = events[0]!;
-    const silence = this.#silences.get(oldId);
+    const isPlanned = !events.some(({ text }) => FAILURE.test(text));
+    const silence = isPlanned ? undefined : this.#silences.get(oldId);
     const wasSeen =
       silence && silence.fromMs < first.unixMs && first.unixMs - silence.toMs < GOSSIP_MS;
     const all = wasSeen
       ? [{ unixMs: silence.fromMs, text: `${oldId} stopped answering` }, ...events]
       : events;
     const steps = all.map((each) => ({ ms: each.unixMs - all[0]!.unixMs, text: named(each.text) }));
-    const isPlanned = !wasSeen && !events.some(({ text }) => FAILURE.test(text));
     const isExact = wasSeen || isPlanned || first.text.includes("has ended");
     const took = ` in ${isExact ? "" : "at least "}${duration(steps.at(-1)!.ms)}`;
     return {
