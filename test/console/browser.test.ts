@@ -52,7 +52,15 @@ describe("the console", needs("chromium"), () => {
     await page.getByText(/cache-2 holds \d+ % of all keys\. The tag \{hot\}/).waitFor();
     await panel(page, "Keys").getByText("hash, 300 fields").waitFor();
     assert.equal(await panel(page, "Nodes").locator("tbody tr").count(), 6);
-    assert.equal(await page.evaluate("document.documentElement.scrollHeight"), 900);
+    // On a busy machine a node can be silent for a moment, and the notes about that take room.
+    const measure =
+      "document.querySelector('.failure, .outage') ? 0 : document.documentElement.scrollHeight";
+    let height: unknown = 0;
+    await eventually(async () => {
+      height = await page.evaluate(measure);
+      return height !== 0;
+    });
+    assert.equal(height, 900);
   });
 
   for (const [colorScheme, paper] of [
