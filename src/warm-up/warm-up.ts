@@ -25,8 +25,8 @@ const LOAD_MAX = 0.6;
 const IDLE_RATE = 100;
 /** How long the conditions must hold before it starts. */
 const SETTLE_MS = 500;
-/** A reshard counts as over once no slot has changed for this long. */
-const MOVE_GAP_MS = 200;
+/** A reshard counts as over once no slot has changed for this long. One slot can take seconds. */
+const MOVE_GAP_MS = 5000;
 /** However little time it gets, it frees its memory after this long, at a whole CPU's pace. */
 const LIMIT_MS = 30_000;
 /** The idle time that it can save up, which bounds a burst of steps. */
@@ -88,11 +88,12 @@ export class WarmUp {
 
   /** A reshard waits for every primary in turn, also for those that get few of its commands. */
   private areSlotsMoving(nowMs: number): boolean {
-    const { cluster, store } = this.context;
-    if (cluster === null) return false;
+    const { cluster, replication, store } = this.context;
+    if (cluster === null || replication.primary !== null) return false;
     const { rowChanges } = cluster;
-    if (rowChanges !== this.lastMove.rowChanges) this.lastMove = { atMs: nowMs, rowChanges };
-    return store.isArriving !== null || nowMs < this.lastMove.atMs + MOVE_GAP_MS;
+    if (rowChanges !== this.lastMove.rowChanges || store.isArriving !== null)
+      this.lastMove = { atMs: nowMs, rowChanges };
+    return nowMs < this.lastMove.atMs + MOVE_GAP_MS;
   }
 
   private begin(): void {
@@ -114,6 +115,9 @@ export class WarmUp {
 
   private async pause(site: ScratchSite): Promise<void> {
     for (;;) {
+      // A small move is over before the next tick.
+      if (this.state === "running" && this.areSlotsMoving(systemWaiting.now()))
+        this.state = "suspended";
       const unused = this.unusedMs();
       const creditMs = Math.min(Math.max(unused - this.spentMs, -SUSPENDED_MS), CREDIT_MS_MAX);
       this.spentMs = unused - creditMs;
