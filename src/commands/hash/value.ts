@@ -75,7 +75,7 @@ export function isHash(db: Database, p: number): boolean {
   return kind >= HASH_PACK && kind <= HASH;
 }
 
-function isLargeHash(db: Database, p: number): boolean {
+export function isLargeHash(db: Database, p: number): boolean {
   return db.kindOf(p) === HASH;
 }
 

@@ -1,6 +1,7 @@
 /** Commands that change the fields of a hash. */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { BATCHED_MIN, ElementBatch } from "../../keyspace/values/element-batch.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thresholds.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -10,7 +11,9 @@ import { nameField, nameFields, propagateFields } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
 import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { createFromArguments, KEY, NOT_PACKED } from "./packed-hash.ts";
-import { findArgument, hashLength, removeField, setArgument } from "./value.ts";
+import { findArgument, hashLength, isLargeHash, removeField, setArgument } from "./value.ts";
+
+const batch = new ElementBatch();
 
 /** Makes a small hash of all arguments at once; see `createFromArguments`. */
 function makeHash(db: Database, args: Args): number {
@@ -37,9 +40,11 @@ function setFields(db: Database, args: Args, reply: Reply): number {
     return -1;
   }
   if (made !== NOT_PACKED) p = made;
+  const isBatched = args.count >= 2 + 2 * BATCHED_MIN && p !== 0 && isLargeHash(db, p);
+  if (isBatched) batch.begin(2, 2);
   let field = 0;
   for (let i = made === NOT_PACKED ? 2 : args.count; i < args.count; i += 2) {
-    field = findArgument(db, args, p, i, field);
+    field = isBatched ? batch.findNext(db, p, args) : findArgument(db, args, p, i, field);
     const q = setArgument(db, args, p, field, i + 1, 0);
     if (q === 0) {
       if (i > 2) {

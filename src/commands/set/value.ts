@@ -151,7 +151,11 @@ export function addMember(
 }
 
 function addToTable(db: Database, args: Args, key: number, p: number, member: Member): number {
-  if (findInTable(db, p, member) !== 0) return p;
+  return findInTable(db, p, member) !== 0 ? p : addSought(db, args, key, p);
+}
+
+/** Like `addMember`, for a large set and the name that its table has just been found to lack. */
+export function addSought(db: Database, args: Args, key: number, p: number): number {
   const { store } = db;
   const slot = args.slot[key]!;
   const head = db.blockOf(p);

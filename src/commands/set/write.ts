@@ -1,12 +1,15 @@
 /** Commands that add, remove and move members of sets. */
 import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
+import { BATCHED_MIN, ElementBatch } from "../../keyspace/values/element-batch.ts";
 import { OOM } from "../../protocol/errors.ts";
+import { SET } from "../../structures/record.ts";
 import { key, multiple, str } from "../core/grammar.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { Member } from "./member.ts";
 import {
   addMember,
+  addSought,
   createSet,
   hasMember,
   isSetOrReply,
@@ -16,6 +19,7 @@ import {
 } from "./value.ts";
 
 const member = new Member();
+const batch = new ElementBatch();
 
 /** Adds argument `i` to the set `p` of key 1, or makes one for it. 0 if out of memory. */
 function addArgument(db: Database, args: Args, p: number, i: number): number {
@@ -23,6 +27,11 @@ function addArgument(db: Database, args: Args, p: number, i: number): number {
   return p === 0
     ? createSet(db, args, 1, member, args.count - 2)
     : addMember(db, args, 1, p, member);
+}
+
+/** Like `addArgument`, for the batch's next argument and a large set. */
+function addNext(db: Database, args: Args, p: number): number {
+  return batch.findNext(db, p, args) === 0 ? addSought(db, args, 1, p) : p;
 }
 
 /** Propagates the addition of `added` members, all from arguments before `end`. */
@@ -51,9 +60,11 @@ export const SADD: CommandSpec = {
     if (!isSetOrReply(db, p, reply)) return;
     const before = p === 0 ? 0 : setSize(db, p);
     if (p !== 0) p = prepareSet(db, args, 1, p, args.count - 2);
+    const isBatched = args.count >= 2 + BATCHED_MIN && p !== 0 && db.kindOf(p) === SET;
+    if (isBatched) batch.begin(2, 1);
     let i = 2;
     for (; i < args.count; i++) {
-      const q = addArgument(db, args, p, i);
+      const q = isBatched ? addNext(db, args, p) : addArgument(db, args, p, i);
       if (q === 0) break;
       p = q;
     }

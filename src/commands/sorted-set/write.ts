@@ -3,7 +3,7 @@
 import type { Args } from "../../base/args.ts";
 import { upperText } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { ElementBatch } from "../../keyspace/values/element-batch.ts";
+import { BATCHED_MIN, ElementBatch } from "../../keyspace/values/element-batch.ts";
 import { dataError } from "../../protocol/data-errors.ts";
 import { OOM, SYNTAX_ERROR } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -63,8 +63,6 @@ const OPTIONS = [
 const fewScores = new Float64Array(1024);
 const member = new Member();
 const batch = new ElementBatch();
-/** Fewer members are looked up one by one. */
-const BATCHED_MIN = 4;
 
 export function scoresFor(count: number): Float64Array {
   return count <= fewScores.length ? fewScores : new Float64Array(count);

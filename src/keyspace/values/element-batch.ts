@@ -4,6 +4,9 @@ import type { Database } from "../database.ts";
 import { PREFETCHED_MAX } from "../tables/prefetch.ts";
 import { V_TABLE, valueWord } from "./large-value.ts";
 
+/** Fewer elements are looked up one by one. */
+export const BATCHED_MIN = 4;
+
 export class ElementBatch {
   private readonly roots: Int32Array = new Int32Array(PREFETCHED_MAX);
   private readonly hashes: Int32Array = new Int32Array(PREFETCHED_MAX);
