@@ -5,9 +5,13 @@ import type { ShardLocks } from "../keyspace/flush.ts";
 import type { KeyChoice } from "../keyspace/key-choice.ts";
 import type { Store } from "../keyspace/store.ts";
 import { SLOTS } from "../limits.ts";
-import { HASH_END, scanTable } from "../structures/table-walks.ts";
+import { HASH_END, scanUnordered } from "../structures/table-walks.ts";
 
+/** A lock ends with the segment that reaches this many keys, and so does a turn. */
 const KEYS_PER_LOCK = 64;
+const KEYS_PER_TURN = 512;
+/** A segment with more record bytes than this is deleted in several steps. */
+const BYTES_PER_SCAN = 1 << 16;
 const LOCKS_PER_TURN = 16;
 const RETRY_MS = 1;
 
@@ -24,6 +28,7 @@ export type DropHost = {
 export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: () => void): void {
   const { first, end } = choice.bounds ?? { first: 0, end: SLOTS };
   let [index, slot, hash] = [0, first, 0];
+  let metInTurn = 0;
   const dropSome = (): void => {
     const db = store.databases[index]!;
     const stop = Math.min(store.firstSlot(store.shardOf(slot) + 1), end);
@@ -31,14 +36,16 @@ export function dropKeys(store: Store, choice: KeyChoice, host: DropHost, done: 
     for (let met = 0; slot < stop && met < KEYS_PER_LOCK;) {
       const found: number[] = [];
       const root = choice.hasSlot(slot) ? db.tables.rootOf(slot) : 0;
-      hash = scanTable(store.table, root, hash, KEYS_PER_LOCK, (p) => found.push(p));
+      hash = scanUnordered(store.table, root, hash, BYTES_PER_SCAN, (p) => found.push(p));
       for (const p of found) if (isNamed(choice, db, p)) db.drop(p, slot);
       met += found.length;
+      metInTurn += found.length;
       if (hash >= HASH_END) [slot, hash] = [slot + 1, 0];
     }
   };
   const turn = (): void => {
-    for (let n = 0; n < LOCKS_PER_TURN; n++) {
+    metInTurn = 0;
+    for (let n = 0; n < LOCKS_PER_TURN && metInTurn < KEYS_PER_TURN; n++) {
       if (!store.databases[index]!.tables.attach()) slot = SLOTS;
       while (slot < end && !choice.hasSlot(slot)) slot++;
       if (slot >= end) {
