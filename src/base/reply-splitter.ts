@@ -56,10 +56,19 @@ export class ReplySplitter {
 
   /** Adds a copy of a chunk, and returns the replies that are whole. Null if it is no reply. */
   takeAll(chunk: Uint8Array, length: number): Buffer[] | null {
-    const replies: Buffer[] = [];
+    return this.readAll(chunk, length, (bytes, start, end) => bytes.subarray(start, end));
+  }
+
+  /** Like `takeAll`, but returns what `read` makes of each reply. */
+  readAll<T>(
+    chunk: Uint8Array,
+    length: number,
+    read: (bytes: Buffer, start: number, end: number) => T,
+  ): T[] | null {
+    const replies: T[] = [];
     this.push(Buffer.from(chunk.subarray(0, length)));
     try {
-      for (let reply = this.take(); reply !== null; reply = this.take()) replies.push(reply);
+      while (this.next()) replies.push(read(this.bytes, this.start, this.end));
     } catch (error) {
       if (error instanceof ProtocolError) return null;
       throw error;

@@ -75,6 +75,14 @@ export class RequestText implements CommandWriter {
     return parts;
   }
 
+  /** Like `take` for a text without long words, but goes on in `spare`, and copies nothing. */
+  swap(spare: Uint8Array): Uint8Array {
+    const text = this.bytes.subarray(0, this.length);
+    this.setBuffer(spare);
+    this.length = 0;
+    return text;
+  }
+
   /** Removes the text from `start` on. */
   truncate(start: number): void {
     const { longWords } = this;

@@ -74,9 +74,13 @@ export function serverHosting(loop: EventLoop): Hosting {
       gate.hold(JOURNAL_FULL, isOn);
       settings.updateSlowPath();
     },
-    openPeers({ config, log }) {
+    openPeers({ config, log, store }) {
       const network = peerNetwork(loop.devices.network, config, "tls-cluster", log);
-      return new MigrateConnections(network, (ms, run) => loop.after(ms, run), soon);
+      return new MigrateConnections(network, {
+        monotonicMs: () => store.clock.monotonicMs(),
+        after: (ms, run) => loop.after(ms, run),
+        soon,
+      });
     },
     alert: ({ log }, text) => log("warning", text),
     commitOptions: { mayLend: true, mayPassReplicas: false, maySyncSlowly: false },

@@ -11,7 +11,11 @@ import type { Network } from "../env/network.ts";
 import { PEER_IDLE_MS } from "../limits.ts";
 import { requestBytes } from "../protocol/request.ts";
 
-type After = (ms: number, run: () => void) => () => void;
+type Time = {
+  monotonicMs(): number;
+  after(ms: number, run: () => void): () => void;
+  readonly soon: PeersHost["soon"];
+};
 type Done = (answer: PeerAnswer) => void;
 
 const OK = latin1Bytes("+OK\r\n");
@@ -21,14 +25,14 @@ const JOINED_BYTES_MAX = 1 << 16;
 export class MigrateConnections implements PeersHost {
   readonly soon: PeersHost["soon"];
   readonly #network: Network;
-  readonly #after: After;
+  readonly #time: Time;
   /** Idle connections, by address. */
   readonly #idle = new Map<string, Connection[]>();
 
-  constructor(network: Network, after: After, soon: PeersHost["soon"]) {
-    this.soon = soon;
+  constructor(network: Network, time: Time) {
+    this.soon = time.soon;
     this.#network = network;
-    this.#after = after;
+    this.#time = time;
   }
 
   get idleCount(): number {
@@ -58,14 +62,14 @@ export class MigrateConnections implements PeersHost {
         fail(isRefused ? "writing" : "connecting");
         return null;
       }
-      const connection: Connection = new Connection(link, this.#after, {
+      const connection: Connection = new Connection(link, this.#time, {
         isFree: () => this.#keep(place, connection),
         isGone: () => this.#forget(place, connection),
       });
       connection.ask(request, done);
       return connection;
     });
-    const stopWaiting = this.#after(timeoutMs, () => {
+    const stopWaiting = this.#time.after(timeoutMs, () => {
       giveUp();
       fail("connecting");
     });
@@ -88,8 +92,9 @@ export class MigrateConnections implements PeersHost {
  * The only bulk strings here are XADD's IDs. The only arrays come from EXEC, and an error among
  * their elements stands for the whole reply.
  */
-function lineOf(reply: Buffer): string {
-  if (equalBytes(reply, 0, reply.length, OK, 0, OK.length)) return "+OK";
+function lineOf(bytes: Buffer, start: number, end: number): string {
+  if (equalBytes(bytes, start, end, OK, 0, OK.length)) return "+OK";
+  const reply = bytes.subarray(start, end);
   const reader = new ElementReader().open(reply);
   reader.read();
   let line = latin1(reply, reader.mark === BULK && !reader.isNil ? reader.start : 0, reader.at - 2);
@@ -102,7 +107,7 @@ type ConnectionOwner = { isFree(): void; isGone(): void };
 
 class Connection implements LinkHandler {
   readonly #link: Link;
-  readonly #after: After;
+  readonly #time: Time;
   readonly #owner: ConnectionOwner;
   #database = NO_DATABASE;
   readonly #replies = new ReplySplitter();
@@ -111,12 +116,15 @@ class Connection implements LinkHandler {
   #before = 0;
   #wanted = 0;
   #done: ((answer: PeerAnswer, hasEnded: boolean) => void) | null = null;
-  #stopWaiting: () => void = () => {};
   #timeoutMs = 0;
+  /** When the silence will have lasted too long. */
+  #deadlineMs = 0;
+  /** The one timer, which is due at the deadline or before it. */
+  #timer: { readonly dueMs: number; stop(): void } | null = null;
 
-  constructor(link: Link, after: After, owner: ConnectionOwner) {
+  constructor(link: Link, time: Time, owner: ConnectionOwner) {
     this.#link = link;
-    this.#after = after;
+    this.#time = time;
     this.#owner = owner;
   }
 
@@ -140,18 +148,29 @@ class Connection implements LinkHandler {
   }
 
   #wait(): void {
-    this.#stopWaiting();
-    const isIdle = this.#done === null;
-    this.#stopWaiting = this.#after(isIdle ? PEER_IDLE_MS : this.#timeoutMs, () => {
+    const ms = this.#done === null ? PEER_IDLE_MS : this.#timeoutMs;
+    this.#deadlineMs = this.#time.monotonicMs() + ms;
+    if (this.#timer === null || this.#deadlineMs < this.#timer.dueMs) this.#setTimer(ms);
+  }
+
+  #setTimer(ms: number): void {
+    const dueMs = this.#deadlineMs;
+    this.#timer?.stop();
+    const stop = this.#time.after(ms, () => {
+      if (this.#deadlineMs > dueMs) {
+        this.#setTimer(Math.max(Math.ceil(this.#deadlineMs - this.#time.monotonicMs()), 0));
+        return;
+      }
       this.#end(false);
       this.#link.destroy();
     });
+    this.#timer = { dueMs, stop };
   }
 
   onData(chunk: Uint8Array, length: number): void {
-    const replies = this.#replies.takeAll(chunk, length);
-    for (const reply of replies ?? []) this.#lines.push(lineOf(reply));
-    if (replies === null) this.#end(false);
+    const lines = this.#replies.readAll(chunk, length, lineOf);
+    if (lines === null) this.#end(false);
+    else for (const line of lines) this.#lines.push(line);
     if (this.#done === null) {
       this.#link.destroy();
       return;
@@ -181,7 +200,7 @@ class Connection implements LinkHandler {
   }
 
   #end(hasEnded: boolean): void {
-    this.#stopWaiting();
+    this.#timer?.stop();
     this.#owner.isGone();
     if (this.#done !== null) this.#answer("reading", hasEnded);
   }

@@ -73,11 +73,11 @@ export class Migrations implements TaskHost {
     this.threads = parts.threads;
     this.recorded = new RecordedMoves(state, parts.threads);
     this.timers = timers;
-    this.peers = new MigrateConnections(
-      network,
-      (ms, run) => timers.after(ms, run),
-      (run) => timers.after(0, run),
-    );
+    this.peers = new MigrateConnections(network, {
+      monotonicMs: () => state.view.host.clock.monotonicMs(),
+      after: (ms, run) => timers.after(ms, run),
+      soon: (run) => timers.after(0, run),
+    });
     this.file = new TaskFile(parts.config, parts.disk);
     const { id } = state.view.myself;
     if (unfinished?.dest === id) this.begin(new ImportTask(this, unfinished));

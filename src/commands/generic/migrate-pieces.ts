@@ -79,6 +79,8 @@ export class Pieces {
   private replies = 0;
   /** The size of the request that awaits its answer, or 0. */
   private sentBytes = 0;
+  /** The buffer of the last request. New ones for a whole value would keep V8 collecting. */
+  private spare: Uint8Array = new Uint8Array(0);
   private isStepDue = false;
   /** What the next step does. "test" and "none" await the first and the last answer. */
   private next: "test" | "begin" | "continue" | "finish" | "none" = "test";
@@ -114,14 +116,15 @@ export class Pieces {
     this.add(["EXEC"]);
   }
 
-  /** Sends the commands so far. */
+  /** Sends the commands so far. The last request has its answer, so its buffer is free. */
   private ask(done: (answer: PeerAnswer) => void): void {
     const { replies } = this;
     const { server, target } = this.plan;
-    const text = this.rebuilder.commands;
+    const text = this.rebuilder.commands.swap(this.spare);
+    this.spare = text.length < LONG_BYTES ? new Uint8Array(text.buffer) : new Uint8Array(0);
     this.sentBytes = text.length;
     this.replies = 0;
-    server.services.peers.ask({ ...target, commands: text.take(), replies }, done);
+    server.services.peers.ask({ ...target, commands: [text], replies }, done);
   }
 
   /** Follows each step and each answer. One request travels at a time, which keeps their order. */

@@ -70,12 +70,12 @@ export class Interest {
 
   /** The row of a key, created if needed; 0 when memory runs out. */
   need(shard: number, database: number, key: ViewedRange): number {
-    const found = this.find(shard, database, key);
-    if (found !== 0) return found;
     const { control } = this.heap;
     const row = shardRow(shard);
     this.setName(database, key);
-    this.rows.seek(this.name, this.nameView, 0, this.nameEnd);
+    const root = control[row + S_INTEREST_ROOT]!;
+    const found = this.rows.find(root, this.name, this.nameView, 0, this.nameEnd);
+    if (found !== 0) return found;
     const p = this.rows.add(shard, control, row + S_INTEREST_ROOT, INTEREST, ROW_BYTES);
     if (p === 0) return 0;
     this.rows.bytesOf(p).fill(0, this.rows.valueAt(p), this.rows.valueAt(p) + ROW_BYTES);
