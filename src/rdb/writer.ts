@@ -7,7 +7,7 @@
  */
 
 import { tryBytes } from "../base/allocate.ts";
-import { copyLong, copyWords } from "../base/bytes.ts";
+import { copyBytes, copyLong, copyWords } from "../base/bytes.ts";
 import { formatInt64, INT64_CHARS_MAX, int64, isInt32, parseInt64 } from "../base/int64.ts";
 import { LARGE_BYTES, type MemoryBudget, UNLIMITED_MEMORY } from "../base/memory-budget.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
@@ -175,8 +175,8 @@ export class RdbWriter {
     this.length += end - start;
   }
 
-  /** A string, in the form that Redis gives it. */
-  string(source: Uint8Array, start: number, end: number): void {
+  /** A string, in the form that Redis gives it. A view of `source` lets it copy by words. */
+  string(source: Uint8Array, start: number, end: number, view: DataView | null = null): void {
     const length = end - start;
     if (length <= INTEGER_CHARS_MAX && parseInt64(source, start, end)) {
       const { hi, lo } = int64;
@@ -191,8 +191,11 @@ export class RdbWriter {
       return;
     }
     if (this.isCompressing && length > UNCOMPRESSED_MAX && this.lzf(source, start, end)) return;
-    this.count(length);
-    this.raw(source, start, end);
+    if (!this.reserve(RDB_LENGTH_BYTES_MAX + length)) return;
+    const at = writeRdbLength(this.bytes, this.length, length);
+    if (view === null) copyLong(this.bytes, at, source, start, length);
+    else copyBytes(this.bytes, this.view, at, source, view, start, length);
+    this.length = at + length;
   }
 
   /** Whether a string of this length is for the `borrower`. */

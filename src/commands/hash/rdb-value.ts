@@ -125,9 +125,10 @@ export function saveField(db: Database, field: number, form: number, to: RdbWrit
   const bytes = elements.bytesOf(field);
   const at = elements.valueAt(field);
   if (form >= 0) to.count(ms === 0 ? 0 : ms - form + 1);
-  to.string(bytes, elements.nameAt(field), at);
-  readEntry(heap, bytes, elements.viewOf(field), at, savedValue);
-  to.string(savedValue.source, savedValue.start, savedValue.end);
+  const view = elements.viewOf(field);
+  to.string(bytes, elements.nameAt(field), at, view);
+  readEntry(heap, bytes, view, at, savedValue);
+  to.string(savedValue.source, savedValue.start, savedValue.end, savedValue.view);
   if (form === FOR_VALKEY) saveTime(ms || -1, to);
 }
 

@@ -87,7 +87,12 @@ export function saveSet(
 /** See `ValueAsRdb.saveElement`. */
 export function saveMember(db: Database, element: number, _form: number, to: RdbWriter): void {
   const { elements } = db.store;
-  to.string(elements.bytesOf(element), elements.nameAt(element), elements.valueAt(element));
+  to.string(
+    elements.bytesOf(element),
+    elements.nameAt(element),
+    elements.valueAt(element),
+    elements.viewOf(element),
+  );
 }
 
 /** See `ValueAsRdb.load`. */

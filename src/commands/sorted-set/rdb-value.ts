@@ -105,7 +105,7 @@ export function saveMembers(
   tree.seek(root, tree.total(root) - 1 - first);
   let position = first;
   for (let p = tree.item(); position < last && to.length < stop; p = tree.previous()) {
-    to.string(elements.bytesOf(p), elements.nameAt(p), elements.valueAt(p));
+    to.string(elements.bytesOf(p), elements.nameAt(p), elements.valueAt(p), elements.viewOf(p));
     to.double(tree.key());
     position++;
   }
