@@ -112,6 +112,38 @@ for (const cut of [7, 1 << 30]) {
   });
 }
 
+test("strings that skip the input keep their database, even within a large value", () => {
+  const from = new TestStore({ commands: COMMANDS, shards: 4 });
+  from.call("SADD", "set", ...Array.from({ length: 1000 }, (_, n) => `m${n}`));
+  const writer = new RdbWriter();
+  saveAll(from.store, writer, () => {});
+  const rebuilder = new Rebuilder();
+  rebuilder.joinsStrings = true;
+  const take = (database: number, text: string, expiryMs = 0): boolean => {
+    const source = new Uint8Array(Buffer.from(text));
+    const key = { source, view: new DataView(source.buffer), start: 0, end: 1 };
+    return rebuilder.takeString(database, 7, key, source.length, expiryMs);
+  };
+  rebuilder.push(writer.bytes.subarray(0, 2000));
+  assert.ok(take(0, "a1") && take(3, "b2") && take(3, "c3", 99) && take(3, "d"));
+  assert.ok(!take(3, "e".repeat(2000)));
+  rebuilder.push(writer.bytes.subarray(2000, writer.length));
+  const reader = new FrameReader();
+  reader.push(Buffer.from(rebuilder.commands.bytes.subarray(0, rebuilder.commands.length)));
+  const lines: string[] = [];
+  const members = new Set<string>();
+  for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
+    const words = textsOf(frame.reply);
+    if (words[0] === "SADD") for (const word of words.splice(2)) members.add(word);
+    lines.push(words.join(" "));
+  }
+  assert.deepEqual(lines, [
+    ...["SELECT 0", "SADD set", "SET a 1", "SELECT 3", "SET c 3 PXAT 99", "MSET b 2 d "],
+    ...["SELECT 0", "SADD set", "SADD set", "SADD set"],
+  ]);
+  assert.deepEqual([members.size, rebuilder.keys], [1000, 5]);
+});
+
 const LARGE = 5000;
 const ADDERS: Readonly<Record<string, (name: string, n: number) => string[]>> = {
   HSET: (name, n) => [name, n % 2 ? String(n) : name],

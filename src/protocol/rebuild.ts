@@ -11,7 +11,7 @@
  *
  * The receiver must not have the keys. A key that takes one command is read in a plain loop, which
  * allocates nothing. The others are read by a generator that yields when it needs bytes, and
- * between the pieces of a long stream.
+ * between the pieces of a long stream. Short strings can skip RDB altogether: see `takeString`.
  */
 
 import { assert } from "../base/assert.ts";
@@ -29,6 +29,7 @@ import { RdbWriter } from "../rdb/writer.ts";
 import { EntryText, entryEnd } from "../structures/entry.ts";
 import { putEntries, type SavedBlock } from "./rebuild-entries.ts";
 import { RequestText } from "./request-text.ts";
+import { StringCommands } from "./string-commands.ts";
 
 const STRING = 0;
 const SET = 2;
@@ -68,7 +69,7 @@ const WHOLE_BLOCKS_MAX = 16;
 const EMPTY_COUNTS = 8;
 
 /** A longer key and value get a SET of their own, and are not copied twice. */
-const JOINED_STRING_BYTES_MAX = 1024;
+const SHORT_STRING_BYTES_MAX = 1024;
 const NO_NUMBERS: readonly number[] = [];
 /** Results of `readItem`, beside a type. */
 const READ = -1;
@@ -99,9 +100,10 @@ export class Rebuilder {
   /** The current key's name as a word of a request, and its expiry or 0. */
   private readonly key: RequestText = new RequestText();
   private expiryMs = 0;
-  /** The strings in `piece` that wait for their MSET, and their slot. */
-  private joined = 0;
-  private joinedSlot = -1;
+  /** The database of the input, and the one that the commands have selected last; or -1. */
+  private database = -1;
+  private selected = -1;
+  private readonly strings: StringCommands;
   /** The words of the piece under way, without command and key. */
   private readonly piece: RequestText;
   private readonly payload: RdbWriter = new RdbWriter();
@@ -110,11 +112,40 @@ export class Rebuilder {
     this.commands = new RequestText(budget);
     this.input = new RequestText(budget);
     this.piece = new RequestText(budget);
+    this.strings = new StringCommands((name, words) => this.begin(name, words));
     this.beforeCommand = beforeCommand;
     this.reader.checksSkipped = false;
   }
 
+  get pendingBytes(): number {
+    return this.commands.length + this.strings.pendingBytes;
+  }
+
+  /**
+   * Adds a string that is not in the input, unless it is long. Its value follows the key, up to
+   * `end`. It may be missing from `commands` until the next `push`.
+   */
+  takeString(
+    database: number,
+    slot: number,
+    key: ViewedRange,
+    end: number,
+    expiryMs: number,
+  ): boolean {
+    if (end - key.start >= SHORT_STRING_BYTES_MAX) return false;
+    const { source, view } = key;
+    this.select(database);
+    const to = this.strings.begin(this.joinsStrings ? slot : -1, expiryMs);
+    to.put(source, view, key.start, key.end);
+    to.put(source, view, key.end, end);
+    this.strings.end(expiryMs);
+    this.keys++;
+    return true;
+  }
+
   push(bytes: Uint8Array): void {
+    this.strings.flush();
+    if (this.database >= 0) this.select(this.database);
     const used = this.valueAt < 0 ? this.at : this.valueAt;
     this.input.dropFirst(used);
     this.at -= used;
@@ -150,7 +181,7 @@ export class Rebuilder {
     for (;;) {
       let type = this.readItem();
       while (type === READ) type = this.readItem();
-      this.endJoined();
+      this.strings.flush();
       if (type === SHORT) {
         yield;
       } else {
@@ -177,8 +208,10 @@ export class Rebuilder {
       const database = from.count();
       if (code === RESIZE) from.count();
       if (!this.took()) return SHORT;
-      this.endJoined();
-      if (code === DATABASE) this.begin("SELECT", 2).integer(database);
+      if (code === DATABASE) {
+        this.database = database;
+        this.select(database);
+      }
       return READ;
     }
     const keyAt = from.at;
@@ -190,7 +223,7 @@ export class Rebuilder {
       this.string(from);
       return READ;
     }
-    this.endJoined();
+    this.strings.flush();
     this.key.clear();
     put(this.key, text(from));
     if (isInPieces) return code;
@@ -201,32 +234,23 @@ export class Rebuilder {
   }
 
   private string(from: RdbReader): void {
-    const { commands, expiryMs, piece } = this;
-    const isJoined =
-      this.joinsStrings && expiryMs === 0 && this.at - from.at < JOINED_STRING_BYTES_MAX;
+    const { expiryMs, strings } = this;
+    const isJoined = this.joinsStrings && this.at - from.at < SHORT_STRING_BYTES_MAX;
     from.string();
-    const slot = isJoined ? keySlot(from.source, from.start, from.end) : -1;
-    if (slot !== this.joinedSlot || this.joined === PIECE_ELEMENTS || piece.length >= PIECE_BYTES)
-      this.endJoined();
-    this.joinedSlot = slot;
-    if (isJoined) this.joined++;
-    const to = isJoined ? piece : this.begin("SET", expiryMs > 0 ? 5 : 3);
+    const to = strings.begin(isJoined ? keySlot(from.source, from.start, from.end) : -1, expiryMs);
     put(to, from);
     put(to, text(from));
     assert(from.problem === "none", "a saved string cannot be read");
-    if (expiryMs > 0) {
-      commands.text("PXAT");
-      commands.integer(expiryMs);
-    }
+    strings.end(expiryMs);
     this.expiryMs = 0;
     this.keys++;
   }
 
-  private endJoined(): void {
-    if (this.joined === 0) return;
-    this.begin(this.joined === 1 ? "SET" : "MSET", 1 + 2 * this.joined);
-    this.joined = 0;
-    this.addPiece();
+  private select(database: number): void {
+    if (database === this.selected) return;
+    this.strings.flush();
+    this.selected = database;
+    this.begin("SELECT", 2).integer(database);
   }
 
   private endKey(): void {
@@ -250,13 +274,8 @@ export class Rebuilder {
   }
 
   private endPiece(name: string, words: number): void {
-    this.aboutKey(name, words);
-    this.addPiece();
-  }
-
-  private addPiece(): void {
-    const { commands, piece } = this;
-    commands.rest(piece.bytes, piece.view, 0, piece.length);
+    const { piece } = this;
+    this.aboutKey(name, words).rest(piece.bytes, piece.view, 0, piece.length);
     piece.clear();
   }
 

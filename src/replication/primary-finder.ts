@@ -50,7 +50,11 @@ export class PrimaryFinder {
       parts.after(ms, () => isCancelled || run());
       return () => (isCancelled = true);
     };
-    this.peers = new MigrateConnections(parts.network, { monotonicMs: () => this.nowMs, after, soon: parts.soon });
+    this.peers = new MigrateConnections(parts.network, {
+      monotonicMs: () => this.nowMs,
+      after,
+      soon: parts.soon,
+    });
   }
 
   private get nowMs(): number {

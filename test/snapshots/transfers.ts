@@ -102,7 +102,9 @@ export function toOtherNode(scene: Scene): Transfer {
       // A move leaves no file, so this frames the walk's output. A check sum of 0 means none.
       const [first, retry] = scene.walk.outputs.values();
       if (retry !== undefined) return null;
-      return Buffer.concat([Buffer.from("REDIS0014"), ...first!, Buffer.of(255), Buffer.alloc(8)]);
+      const { bytes, length } = scene.walk.strings;
+      const keys = [...first!, bytes.subarray(0, length)];
+      return Buffer.concat([Buffer.from("REDIS0014"), ...keys, Buffer.of(255), Buffer.alloc(8)]);
     },
   };
 }

@@ -1,9 +1,24 @@
 /** Lets a snapshot take only the steps that a test grants. Otherwise its shards seem to be busy. */
-import { Snapshot } from "../../src/journal/snapshot/snapshot.ts";
-import type { RdbWriter } from "../../src/rdb/writer.ts";
+import { Snapshot, type StringSink } from "../../src/journal/snapshot/snapshot.ts";
+import { writeKey, writeSelect } from "../../src/rdb/file.ts";
+import { RdbWriter } from "../../src/rdb/writer.ts";
 
 /** The names of the large values. They are too short to be compressed. */
 const NAMES = /\{[ab]\}[a-z]+\d/g;
+
+/** A sink that also writes the strings which it takes to `to`. */
+function recording(sink: StringSink, to: RdbWriter): StringSink {
+  return {
+    pendingBytes: sink.pendingBytes,
+    takeString(database, slot, key, end, expiryMs) {
+      if (!sink.takeString(database, slot, key, end, expiryMs)) return false;
+      writeSelect(to, database);
+      writeKey(to, expiryMs, 0, key.source, key.start, key.end);
+      to.string(key.source, key.end, end);
+      return true;
+    },
+  };
+}
 
 export class Walk {
   steps = 0;
@@ -15,10 +30,13 @@ export class Walk {
 
   /** What each snapshot, or each of its threads, has written. */
   readonly outputs: Map<Snapshot, Buffer[]> = new Map();
+  /** The strings that a move has sent as commands instead. */
+  readonly strings: RdbWriter = new RdbWriter();
 
   reset(): void {
     Object.assign(this, { steps: 0, granted: 0, key: "" });
     this.outputs.clear();
+    this.strings.clear();
   }
 
   /** Controls all snapshots of this process while `run` runs. */
@@ -29,7 +47,10 @@ export class Walk {
       if (walk.granted === 0) return false;
       this.isShortOfMemory ||= walk.isShortOfMemory;
       const start = to.length;
+      const { strings } = this;
+      this.strings = strings && recording(strings, walk.strings);
       const hasStepped = step.call(this, to);
+      this.strings = strings;
       const written = Buffer.from(to.bytes.subarray(start, to.length));
       walk.outputs
         .set(this, walk.outputs.get(this) ?? [])

@@ -15,7 +15,7 @@ import type { RdbWriter } from "../../rdb/writer.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { KeyDelay } from "./key-delay.ts";
 import { isShortOfMemory } from "./rdb-saver.ts";
-import { KEEPS_TOO_MUCH, Snapshot } from "./snapshot.ts";
+import { KEEPS_TOO_MUCH, Snapshot, type StringSink } from "./snapshot.ts";
 import { noteSnapshotBegun, noteSnapshotDone, noteSnapshotProgress } from "./snapshot-status.ts";
 import { SnapshotThreads, type ThreadsHost } from "./snapshot-threads.ts";
 import { SpareCores } from "./spare-cores.ts";
@@ -48,7 +48,9 @@ export const CANCELLED = "it is not needed any more";
 export type SnapshotPlan = {
   readonly choice: KeyChoice;
   readonly writer: RdbWriter;
-  /** `flush` is called when the writer holds this many bytes. */
+  /** Is offered the strings that the walk meets on this thread, before the writer gets them. */
+  readonly strings?: StringSink;
+  /** `flush` is called when the writer and `strings` hold this many bytes. */
   readonly pieceBytes: number;
   /**
    * Set if the caller can start over with a faster receiver. If the receiver stalls and the old
@@ -88,6 +90,7 @@ export class SnapshotJob {
     this.parts = parts;
     this.plan = plan;
     this.snapshot = new Snapshot(parts.context.store, parts.locks, plan.choice);
+    this.snapshot.strings = plan.strings ?? null;
     this.delay = new KeyDelay(parts, "rdb-key-save-delay");
   }
 
@@ -190,7 +193,7 @@ export class SnapshotJob {
     const began = clock.monotonicMs();
     const turnMs = Math.min(Math.max(pausedMs, TURN_MIN_MS), TURN_MAX_MS);
     let misses = 0;
-    while (!snapshot.isDone && snapshot.problem === "" && plan.writer.length < plan.pieceBytes) {
+    while (!snapshot.isDone && snapshot.problem === "" && !this.isPieceFull) {
       if (this.delay.pauses(snapshot.keys, again)) return;
       misses = snapshot.step(plan.writer) ? 0 : misses + 1;
       if (misses > snapshot.shardsLeft) {
@@ -203,6 +206,11 @@ export class SnapshotJob {
       return;
     }
     this.passOn();
+  }
+
+  private get isPieceFull(): boolean {
+    const { pieceBytes, strings, writer } = this.plan;
+    return writer.length + (strings?.pendingBytes ?? 0) >= pieceBytes;
   }
 
   private passOn(): void {

@@ -79,8 +79,23 @@ export type Progress = {
   readonly sized: Set<number>;
 };
 
+/** Takes strings straight from their records, for a receiver that does not want them as RDB. */
+export type StringSink = {
+  /** Bytes that wait for the next flush. */
+  readonly pendingBytes: number;
+  /** The value follows the key in its buffer, up to `end`. False if the sink declines it. */
+  takeString(
+    database: number,
+    slot: number,
+    key: ViewedRange,
+    end: number,
+    expiryMs: number,
+  ): boolean;
+};
+
 export class Snapshot {
   isBegun = false;
+  strings: StringSink | null = null;
   /** Keys written so far. */
   keys = 0;
   private readonly store: Store;
@@ -301,7 +316,7 @@ export class Snapshot {
     let left = KEYS_PER_LOCK;
     const visit = (pointer: number): void => {
       left--;
-      this.meet(shard, index, pointer, to);
+      this.meet(shard, index, slot, pointer, to);
     };
     for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
       if (left <= 0 || this.parts.length > 0 || !this.pinned.isEmpty) break;
@@ -330,7 +345,7 @@ export class Snapshot {
   /**
    * Writes a key that the walk has reached, unless the key has changed since the snapshot began.
    */
-  private meet(shard: number, database: number, p: number, to: RdbWriter): void {
+  private meet(shard: number, database: number, slot: number, p: number, to: RdbWriter): void {
     const { control, kept } = this.store;
     const db = kept.tables.databaseOf(database);
     const source = db.bytesOf(p);
@@ -353,14 +368,19 @@ export class Snapshot {
       this.pinned.add(db, database, p, source.slice(start, end));
       return;
     }
-    this.select(database, to);
     if (kind !== STRING_BYTES) {
+      this.select(database, to);
       saveKey(db, p, to);
       return;
     }
     // Strings bypass `saveKey`, which is costly for V8 to optimize in each new snapshot thread.
-    writeKey(to, db.expiryOf(p), RDB_STRING, source, start, end);
-    to.string(source, end, end + db.valueLength(p));
+    const expiryMs = db.expiryOf(p);
+    const valueEnd = end + db.valueLength(p);
+    if (this.strings?.takeString(database, slot, { source, view, start, end }, valueEnd, expiryMs))
+      return;
+    this.select(database, to);
+    writeKey(to, expiryMs, RDB_STRING, source, start, end);
+    to.string(source, end, valueEnd, view);
   }
 
   /** Writes a step of a large value. True at its end. */

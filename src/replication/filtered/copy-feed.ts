@@ -107,6 +107,7 @@ export class CopyFeed extends Feed implements Downstream {
       choice,
       isWanted,
       writer,
+      strings: rebuilder,
       pieceBytes: FRAME_BYTES,
       begun,
       flush,
