@@ -29,6 +29,18 @@ const EXTRA_REQUESTS = 10_000;
 const NOISE = isLong ? 100_000 : 3000;
 const FLAT_BYTES = 48 * 2 ** 20;
 
+/**
+ * Redis 8.8 never finds the end of a request's first line after a zero byte, and stays silent. We
+ * answer with a protocol error. All replies before it must still be those of Redis.
+ */
+function withoutNulError(sent: string, replies: string): string {
+  const hasNulInCount = /\*[^\r]*\0/.test(sent);
+  const reasons = `NUL byte in inline request${hasNulInCount ? "|invalid multibulk length" : ""}`;
+  return sent.includes("\0")
+    ? replies.replace(new RegExp(`-ERR Protocol error: (${reasons})\r\n$`), "")
+    : replies;
+}
+
 describe("bad input", needs("redis-8"), () => {
   let oracle: Server;
   let subject: Server;
@@ -50,13 +62,10 @@ describe("bad input", needs("redis-8"), () => {
 
   async function assertSame(bytes: string, hint: string): Promise<void> {
     await Promise.all(controls.map((control) => control.call("DEL", "a", "b", "c", "", "\x00")));
-    const ours = await converse(subject.address, bytes);
-    const redis = await converse(oracle.address, bytes, ours.length);
-    assert.equal(
-      ours.toString("latin1"),
-      redis.toString("latin1"),
-      `${JSON.stringify(bytes)} (${hint})`,
-    );
+    const ours = (await converse(subject.address, bytes)).toString("latin1");
+    const common = withoutNulError(bytes, ours);
+    const redis = (await converse(oracle.address, bytes, common.length)).toString("latin1");
+    if (redis !== common) assert.equal(ours, redis, `${JSON.stringify(bytes)} (${hint})`);
   }
 
   test(`${REQUESTS} damaged requests are answered as Redis answers them`, async (t) => {
