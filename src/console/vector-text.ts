@@ -2,14 +2,6 @@
 
 type Format = { readonly bytes: number; read(view: DataView, at: number): number };
 
-function halfFloat(bits: number): number {
-  const exponent = (bits >> 10) & 31;
-  const fraction = (bits & 1023) / 1024;
-  const special = fraction === 0 ? Number.POSITIVE_INFINITY : Number.NaN;
-  const finite = exponent === 0 ? fraction * 2 ** -14 : (1 + fraction) * 2 ** (exponent - 15);
-  return (bits & 0x8000 ? -1 : 1) * (exponent === 31 ? special : finite);
-}
-
 function brainFloat(bits: number): number {
   return new Float32Array(Uint32Array.of(bits << 16).buffer)[0]!;
 }
@@ -30,7 +22,7 @@ const fiveDigits = (x: number): number => Number(x.toPrecision(5));
 const FORMATS: ReadonlyMap<string, Format> = new Map<string, Format>([
   ["FLOAT32", { bytes: 4, read: (view, at) => shortFloat(view.getFloat32(at, true)) }],
   ["FLOAT64", { bytes: 8, read: (view, at) => view.getFloat64(at, true) }],
-  ["FLOAT16", { bytes: 2, read: (view, at) => fiveDigits(halfFloat(view.getUint16(at, true))) }],
+  ["FLOAT16", { bytes: 2, read: (view, at) => fiveDigits(view.getFloat16(at, true)) }],
   ["BFLOAT16", { bytes: 2, read: (view, at) => fiveDigits(brainFloat(view.getUint16(at, true))) }],
   ["INT8", { bytes: 1, read: (view, at) => view.getInt8(at) }],
   ["UINT8", { bytes: 1, read: (view, at) => view.getUint8(at) }],
