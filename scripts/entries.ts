@@ -105,7 +105,7 @@ const ENTRIES: readonly Entry[] = [
   kitDoor("ioredis-register", { commonJs: true, setupPath: "./ioredis/register" }),
   kitDoor("setup", { setupPath: "./setup" }),
   kitDoor("jest", { commonJs: true, setupPath: "./jest", wholeExport: "setup" }),
-  kitDoor("vitest", { setupPath: "./vitest" }),
+  kitDoor("vitest", { source: "src/entries/setup.ts", setupPath: "./vitest" }),
   kitDoor("jest-upstash", { commonJs: true, setupPath: "./jest/upstash", wholeExport: "setup" }),
   kitDoor("vitest-upstash", { setupPath: "./vitest/upstash" }),
   kitDoor("vitest-plugin", { commonJs: true, subpath: "./vitest/plugin" }),

@@ -85,7 +85,7 @@ async function withTool<T>(
     progress: () => {},
     rescue: ({ key }) => stage.note(`tool: sets ${key} aside`),
   };
-  // The tool reads the process's clock (`env/client-time.ts`).
+  // The tool reads the process's clock (`env/real-time.ts`).
   const { nowMs, sleep } = realTime;
   Object.assign(realTime, {
     nowMs: () => stage.time.nowMs,

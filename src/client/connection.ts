@@ -3,7 +3,7 @@
 import { latin1 } from "../base/bytes.ts";
 import { PUSH } from "../base/element-reader.ts";
 import { ReplySplitter } from "../base/reply-splitter.ts";
-import { nowMs, repeat } from "../env/client-time.ts";
+import { realTime, repeat } from "../env/real-time.ts";
 import {
   type ClientSocket,
   type Endpoint,
@@ -108,7 +108,7 @@ export class Connection {
   isOpen = true;
   /** False once the connection must get no further callers. */
   isTrusted = true;
-  readonly openedMs: number = nowMs();
+  readonly openedMs: number = realTime.nowMs();
   /** When the server last sent anything. */
   heardMs: number = this.openedMs;
   /** As the server's HELLO has told it. */
@@ -253,13 +253,13 @@ export class Connection {
 
   private beginOutput(): RequestOutput {
     void SETTLED.then(this.flush);
-    this.outputMs = nowMs();
+    this.outputMs = realTime.nowMs();
     return (this.output = spareOutputs.pop() ?? new RequestOutput());
   }
 
   /** The time, as read once for all requests of a turn. */
   get turnMs(): number {
-    return this.output === null ? nowMs() : this.outputMs;
+    return this.output === null ? realTime.nowMs() : this.outputMs;
   }
 
   private sendLong(output: RequestOutput, word: string | Uint8Array): void {
@@ -339,7 +339,7 @@ export class Connection {
   private received(chunk: Buffer): void {
     const { replies } = this;
     this.silentMs = 0;
-    this.heardMs = nowMs();
+    this.heardMs = realTime.nowMs();
     replies.push(chunk);
     try {
       while (replies.next()) {

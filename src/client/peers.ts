@@ -4,7 +4,7 @@
  * each serves those who use it already, and later callers get new ones.
  */
 import { acceptingNames } from "../env/certificate-names.ts";
-import { later, nowMs } from "../env/client-time.ts";
+import { later, realTime } from "../env/real-time.ts";
 import type { TlsOptions } from "../env/sockets/client-socket.ts";
 import { parseAddress } from "./addresses.ts";
 import { ConnectionError, closedError, ReplyError } from "./client-errors.ts";
@@ -245,7 +245,7 @@ export class Peers {
     if (reused !== undefined) this.takeIdle(reused);
     const connection = reused ?? (await this.open(address));
     if (willBlock) this.#blocked.add(connection);
-    if (reused === undefined || nowMs() - reused.heardMs < QUIET_MS) return connection;
+    if (reused === undefined || realTime.nowMs() - reused.heardMs < QUIET_MS) return connection;
     // No caller's request has left yet, so a dead connection costs nobody an error.
     return (await this.#answers(reused, address)) ? reused : this.borrow(address, willBlock);
   }
@@ -303,7 +303,7 @@ export class Peers {
   giveBack(connection: Connection): void {
     this.#blocked.delete(connection);
     if (connection.isOpen && (connection.isTrusted || this.#holds.has(connection)))
-      this.#idle.set(connection, nowMs());
+      this.#idle.set(connection, realTime.nowMs());
     else connection.dismiss();
   }
 
@@ -325,7 +325,7 @@ export class Peers {
     for (const kind of [true, false]) {
       const idle = [...this.#idle].filter(([each]) => isWitness(each) === kind);
       for (const [connection, sinceMs] of idle.slice(0, -IDLE_KEPT)) {
-        if (nowMs() - sinceMs <= IDLE_MS || this.#holds.has(connection)) continue;
+        if (realTime.nowMs() - sinceMs <= IDLE_MS || this.#holds.has(connection)) continue;
         this.#forget(connection, this.#open.get(connection)!);
         connection.dismiss();
       }

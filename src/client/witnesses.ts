@@ -5,7 +5,7 @@
  * A server's log has one order. So a request that has certainly written *covers* every request that
  * was answered before it left: a replica that has the one has the others too.
  */
-import { nowMs } from "../env/client-time.ts";
+import { realTime } from "../env/real-time.ts";
 import type { Connection } from "./connection.ts";
 
 type Writes = { unanswered: number; answeredAt: number };
@@ -22,7 +22,7 @@ export class Witnesses {
   writtenMs: number = -Infinity;
 
   /** The connection is about to send what may be a write. Returns the `sentAt` for `end`. */
-  begin(connection: Connection, sentMs: number = nowMs()): number {
+  begin(connection: Connection, sentMs: number = realTime.nowMs()): number {
     const writes = this.#writes.get(connection);
     if (writes !== undefined) writes.unanswered++;
     else if (connection.isTrusted) this.#writes.set(connection, { unanswered: 1, answeredAt: 0 });
@@ -33,7 +33,9 @@ export class Witnesses {
   /** The request has got its reply, or has failed. */
   end(connection: Connection, sentAt: number, hasWritten: boolean): void {
     const writes = this.#writes.get(connection);
-    this.writtenMs = connection.isOpen ? Math.max(this.writtenMs, connection.heardMs) : nowMs();
+    this.writtenMs = connection.isOpen
+      ? Math.max(this.writtenMs, connection.heardMs)
+      : realTime.nowMs();
     if (hasWritten) this.#coveredAt = Math.max(this.#coveredAt, sentAt);
     if (writes === undefined) this.#noteLost(++this.#clock);
     else {
@@ -72,7 +74,7 @@ export class Witnesses {
   #noteLost(at: number): void {
     if (at <= this.#lostAt) return;
     this.#lostAt = at;
-    this.#lostMs = nowMs();
+    this.#lostMs = realTime.nowMs();
   }
 
   /** Whether a lost connection had a write that nothing covers. */

@@ -6,7 +6,7 @@ import { isPrimary, type Member, type View } from "../client/cluster-view.ts";
 import type { Access } from "../client/peers.ts";
 import { type ServerReply, treeOf } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf } from "../client/reply-values.ts";
-import { nowMs, repeat, unixMs, within } from "../env/client-time.ts";
+import { realTime, repeat, unixMs, within } from "../env/real-time.ts";
 import { serversOf } from "./feed/survey.ts";
 import { isPartOfInfo, type OwnClients, OwnPeers } from "./own-clients.ts";
 import { Denial, type LiveLine, type LivePage, type LiveRequest, STATUS } from "./picture.ts";
@@ -28,7 +28,7 @@ const OWN_COMMANDS =
 type Heard = LiveLine & { readonly isOwn: () => boolean };
 
 class LiveView {
-  askedMs: number = nowMs();
+  askedMs: number = realTime.nowMs();
   readonly #peers: OwnPeers;
   #lines: Heard[] = [];
   #skipped = 0;
@@ -96,7 +96,7 @@ class LiveView {
     const [heard, skipped] = [this.#lines, this.#skipped];
     this.#lines = [];
     this.#skipped = 0;
-    this.askedMs = nowMs();
+    this.askedMs = realTime.nowMs();
     // A connection logs in before it learns its address.
     if (heard.length > 0) await within(OPENING_MS, Promise.allSettled(this.#own.opening));
     const lines = heard.filter(({ isOwn }) => !isOwn()).map(({ isOwn: _, ...line }) => line);
@@ -121,7 +121,8 @@ export class LiveViews {
   constructor(own: OwnClients) {
     this.#own = own;
     repeat(IDLE_MS / 5, () => {
-      for (const [key, { askedMs }] of this.#views) if (nowMs() - askedMs > IDLE_MS) this.#end(key);
+      for (const [key, { askedMs }] of this.#views)
+        if (realTime.nowMs() - askedMs > IDLE_MS) this.#end(key);
     });
   }
 

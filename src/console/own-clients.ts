@@ -7,7 +7,7 @@ import type { Connection } from "../client/connection.ts";
 import { type Access, exchange, Peers, type Request } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { type Fields, infoOf, pairsOf, stringOf } from "../client/reply-values.ts";
-import { later, nowMs } from "../env/client-time.ts";
+import { later, realTime } from "../env/real-time.ts";
 
 /** The name keeps the console's own calls out of the slow calls that it shows. */
 export const CLIENT_NAME = "zerohop-console";
@@ -68,8 +68,9 @@ export class OwnClients {
 
   /** How many of a key's samples in HOTKEYS may be the console's. */
   samplesOf(key: Buffer): number {
-    return this.#keyCalls.filter((call) => nowMs() - call.ms < SAMPLED_MS && call.key.equals(key))
-      .length;
+    return this.#keyCalls.filter(
+      (call) => realTime.nowMs() - call.ms < SAMPLED_MS && call.key.equals(key),
+    ).length;
   }
 
   noteSent(connection: Connection, requests: readonly Request[]): void {
@@ -82,7 +83,7 @@ export class OwnClients {
       const command = String(word).toLowerCase();
       calls.set(command, (calls.get(command) ?? 0) + 1);
       if (Buffer.isBuffer(key) && !UNSAMPLED.test(command))
-        this.#keyCalls.push({ key: Buffer.from(key), ms: nowMs() });
+        this.#keyCalls.push({ key: Buffer.from(key), ms: realTime.nowMs() });
     }
     this.#keyCalls.splice(0, this.#keyCalls.length - KEY_CALLS_MAX);
   }

@@ -7,7 +7,7 @@
 import { ConnectionError, ReplyError } from "../client/client-errors.ts";
 import type { Access, Peers } from "../client/peers.ts";
 import { stringOf } from "../client/reply-values.ts";
-import { nowMs, repeat } from "../env/client-time.ts";
+import { realTime, repeat } from "../env/real-time.ts";
 import { sha256Hex } from "../env/sha256.ts";
 import {
   type HttpAnswer,
@@ -151,7 +151,7 @@ export class Site {
 
   #dropUnused(): void {
     for (const [key, { watcher, usedMs }] of this.#watchers) {
-      if (this.#watchers.size <= LOGINS_MAX && nowMs() - usedMs < CONSOLE_IDLE_MS) return;
+      if (this.#watchers.size <= LOGINS_MAX && realTime.nowMs() - usedMs < CONSOLE_IDLE_MS) return;
       watcher.stop();
       this.#jobs.forget((plan) => plan.watcher === watcher);
       this.#watchers.delete(key);
@@ -170,7 +170,7 @@ export class Site {
       (await this.#takesAnyPassword(peers.access, seed));
     const watcher = known() ?? new Watcher(peers.access, seed, hidesKeys, this.#own);
     this.#watchers.delete(key);
-    this.#watchers.set(key, { watcher, usedMs: nowMs() });
+    this.#watchers.set(key, { watcher, usedMs: realTime.nowMs() });
     this.#dropUnused();
     return watcher;
   }

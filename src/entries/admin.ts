@@ -54,9 +54,7 @@ export function openAdmin(world: AdminWorld): AdminPort {
   const figures = new Figures(world.figures);
   const pages = new Map<Format, MetricsPage>();
   const pageOf = (format: Format): MetricsPage => {
-    const page = pages.get(format) ?? new MetricsPage(figures, format);
-    pages.set(format, page);
-    return page;
+    return pages.getOrInsertComputed(format, () => new MetricsPage(figures, format));
   };
   const readiness = new Readiness(figures);
   const askConsole = onDemand<AdminVisit, HttpAnswer>(

@@ -1,4 +1,4 @@
-/** `zerohop/setup`: the preset for `node --import` and `bun --preload`. */
+/** `zerohop/setup` for `node --import` and `bun --preload`, and `zerohop/vitest`. */
 import { kit } from "./kit.ts";
 
 await kit.beginPreset(false);

@@ -67,12 +67,7 @@ export class ChunkCode {
   }
 
   variable(variable: Variable): string {
-    let name = this.#names.get(variable);
-    if (name === undefined) {
-      name = this.unique(variable.name);
-      this.#names.set(variable, name);
-    }
-    return name;
+    return this.#names.getOrInsertComputed(variable, () => this.unique(variable.name));
   }
 
   /** Names a constant that cannot be written as a literal. */

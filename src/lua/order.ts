@@ -31,12 +31,7 @@ function hashOf(key: unknown): number {
 }
 
 export function numberOf(object: object): number {
-  let number = objectNumbers.get(object);
-  if (number === undefined) {
-    number = ++lastObjectNumber;
-    objectNumbers.set(object, number);
-  }
-  return number;
+  return objectNumbers.getOrInsertComputed(object, () => ++lastObjectNumber);
 }
 
 /** Redis hashes every character, where plain Lua skips some of a long string. */

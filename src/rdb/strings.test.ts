@@ -8,7 +8,6 @@ import {
   RDB_INTEGER_BYTES_MAX,
   RDB_LENGTH_BYTES_MAX,
   RDB_SHORT,
-  rdbLengthBytes,
   readRdbString,
   writeRdbInteger,
   writeRdbLength,
@@ -36,7 +35,6 @@ test("lengths of every form are written and read", () => {
     const to = new Uint8Array(RDB_LENGTH_BYTES_MAX);
     const end = writeRdbLength(to, 0, length);
     assert.equal(toHex(to, 0, end), hex);
-    assert.equal(rdbLengthBytes(length), end);
     const whole = new Uint8Array(end + Math.min(length, 70_000));
     whole.set(to.subarray(0, end));
     const at = readRdbString(whole, 0, whole.length, found);

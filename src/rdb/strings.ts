@@ -86,12 +86,6 @@ export function writeRdbUint64(to: Uint8Array, at: number, hi: number, lo: numbe
   return at + RDB_LENGTH_BYTES_MAX;
 }
 
-export function rdbLengthBytes(length: number): number {
-  if (length < 64) return 1;
-  if (length < 1 << 14) return 2;
-  return length < 2 ** 32 ? 5 : 9;
-}
-
 /** Writes an int32 as an integer-encoded string. Returns the offset after it. */
 export function writeRdbInteger(to: Uint8Array, at: number, value: number): number {
   const bytes = value === (value << 24) >> 24 ? 1 : value === (value << 16) >> 16 ? 2 : 4;

@@ -1,5 +1,5 @@
 /** The pauses between attempts. */
-import { jittered, nowMs, sleep } from "../../env/client-time.ts";
+import { jittered, realTime } from "../../env/real-time.ts";
 
 export const TIMEOUT_MS = 20_000;
 const FIRST_MS = 25;
@@ -16,13 +16,13 @@ export class BackOff {
   #failures = 0;
 
   constructor(timeoutMs: number) {
-    this.#endMs = nowMs() + timeoutMs;
+    this.#endMs = realTime.nowMs() + timeoutMs;
   }
 
   /** Waits before the next attempt, or throws `reason` if the time is up. */
   async pause(reason: unknown): Promise<void> {
-    const leftMs = this.#endMs - nowMs();
+    const leftMs = this.#endMs - realTime.nowMs();
     if (leftMs <= 0) throw reason;
-    await sleep(Math.min(leftMs, pauseMsAfter(++this.#failures)));
+    await realTime.sleep(Math.min(leftMs, pauseMsAfter(++this.#failures)));
   }
 }

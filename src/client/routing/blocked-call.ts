@@ -1,7 +1,7 @@
 /** Commands that block. Each borrows a connection, so that it delays no other call. */
 
 import { ElementReader, ERROR } from "../../base/element-reader.ts";
-import { later, nowMs, sleep } from "../../env/client-time.ts";
+import { later, realTime } from "../../env/real-time.ts";
 import { ConnectionError, closedError } from "../client-errors.ts";
 import type { Connection } from "../connection.ts";
 import { exchangeAs, type Peers, type Request } from "../peers.ts";
@@ -115,7 +115,7 @@ export class BlockedCalls {
     connection: Connection,
     blockMs: number,
   ): () => void {
-    const sentMs = nowMs();
+    const sentMs = realTime.nowMs();
     const gapMs = this.#timeoutMs / 4;
     const check = async (): Promise<void> => {
       const isAlive =
@@ -149,7 +149,7 @@ export class BlockedCalls {
         return connection.limitPatience(0);
       }
       if (reply.mark === "-") break;
-      await sleep(pauseMs);
+      await realTime.sleep(pauseMs);
       if (!isWaiting()) return;
     }
     connection.end();

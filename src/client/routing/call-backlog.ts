@@ -10,7 +10,7 @@
  * A *lane* holds the calls of one slot or scope, wherever that is served. A refusal that concerns
  * only a slot pauses only its lane, so that a stuck migration does not stall a node.
  */
-import { nowMs, waitFor } from "../../env/client-time.ts";
+import { realTime, waitFor } from "../../env/real-time.ts";
 import { ConnectionError } from "../client-errors.ts";
 import type { Connection } from "../connection.ts";
 import { pauseMsAfter } from "./back-off.ts";
@@ -36,7 +36,7 @@ export class Pause {
 
   /** Without a reason, there is a trial but no delay. Refusals during one pause count once. */
   begin(reason: Error | null): void {
-    const now = nowMs();
+    const now = realTime.nowMs();
     if (this.state === "over") {
       this.state = "due";
       this.reason = null;
@@ -135,7 +135,7 @@ export class Backlog {
     if (this.#pass(call, address)) return;
     if (this.#calls.length < this.#waitingMax) this.#keep(call);
     else call.refuse(backlogFullError());
-    this.#wake(nowMs() + SCAN_GAP_MS);
+    this.#wake(realTime.nowMs() + SCAN_GAP_MS);
   }
 
   /** Takes back a call that did not run, or only reads. It regains its place. */
@@ -198,7 +198,7 @@ export class Backlog {
     if (lane.heldAt !== null) this.#noteMove(lane, address);
     const pause = this.#pauseOf(call, address);
     const isWide = pause === null || pause !== lane.pause;
-    if (pause !== null && (pause.state === "trying" || nowMs() < pause.dueMs)) {
+    if (pause !== null && (pause.state === "trying" || realTime.nowMs() < pause.dueMs)) {
       if (pause.state === "due") this.#wake(pause.dueMs);
       if (isWide && pause.reason !== null && !call.isApart) lane.heldAt = address;
       return this.#hold(call, address, pause.reason, isWide);
@@ -232,7 +232,7 @@ export class Backlog {
     const own = lane.pause?.state === "over" ? null : lane.pause;
     const wide = this.#pauses.size === 0 ? undefined : this.#pauses.get(address);
     if (wide === undefined || wide.state === "over") return own;
-    return own !== null && own.dueMs > nowMs() ? own : wide;
+    return own !== null && own.dueMs > realTime.nowMs() ? own : wide;
   }
 
   /** Makes later calls wait behind this one: those of its lane, or if `isWide`, of its server. */
@@ -271,14 +271,14 @@ export class Backlog {
     if (atMs >= this.#wakeMs) return;
     this.#cancelTimer?.();
     this.#wakeMs = atMs;
-    this.#cancelTimer = waitFor(atMs - nowMs(), () => this.#scan());
+    this.#cancelTimer = waitFor(atMs - realTime.nowMs(), () => this.#scan());
   }
 
   #scan(): void {
     const calls = this.#calls;
     if (this.#isShuffled) calls.sort((a, b) => a.number - b.number);
     this.#reset();
-    const now = nowMs();
+    const now = realTime.nowMs();
     for (const call of calls) {
       if (call.isOver) continue;
       const { lane } = call;

@@ -6,7 +6,7 @@
  */
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { BULK, BULK_ERROR, ElementReader, ERROR, NO_REPLY } from "../../base/element-reader.ts";
-import { nowMs } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import {
   ConnectionError,
   closedError,
@@ -190,14 +190,14 @@ export class Call extends Waiting implements Waiter, Part {
     else if (target.kind === "replica" && awaits === undefined)
       router.peersOf(target).share(target.address, this);
     else router.backlog.enter(this, target.address);
-    this.startMs ||= nowMs();
+    this.startMs ||= realTime.nowMs();
     return promise;
   }
 
   private get retrying(): Retries {
     if (this.retries !== null) return this.retries;
     const { errand, router } = this;
-    const startMs = (this.startMs ||= nowMs());
+    const startMs = (this.startMs ||= realTime.nowMs());
     return (this.retries = {
       endMs: startMs + Math.min(router.timeoutMs, errand.retryMs ?? Infinity),
       blockEndMs: startMs + blockMsOf(errand),
@@ -214,7 +214,7 @@ export class Call extends Waiting implements Waiter, Part {
 
   aim(): string {
     const { redirectEndMs } = this.retrying;
-    if (redirectEndMs === 0 || redirectEndMs < nowMs())
+    if (redirectEndMs === 0 || redirectEndMs < realTime.nowMs())
       this.target = this.router.primaryFor(this.errand, this.reason !== null);
     return this.target.address;
   }
@@ -255,7 +255,7 @@ export class Call extends Waiting implements Waiter, Part {
     const { retries, router, target } = this;
     // After a wait, it blocks only for the rest of its timeout.
     if (retries !== null && retries.blockEndMs !== Infinity)
-      this.errand = blockingFor(this.errand, Math.max(1, retries.blockEndMs - nowMs()));
+      this.errand = blockingFor(this.errand, Math.max(1, retries.blockEndMs - realTime.nowMs()));
     const { awaits, isRead, oversight, requests } = this.errand;
     if (awaits === "turn") {
       this.succeed(undefined);
@@ -456,7 +456,7 @@ export class Call extends Waiting implements Waiter, Part {
     const { errand, retrying, router, target } = this;
     const signal = errand.oversight?.signal;
     if (signal?.aborted && error === signal.reason) return null;
-    const now = nowMs();
+    const now = realTime.nowMs();
     // A blocking command may wait for any time before its first refusal.
     if (!retrying.hasFailed && this.isApart)
       retrying.endMs = Math.min(now, retrying.blockEndMs) + router.timeoutMs;

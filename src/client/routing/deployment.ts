@@ -8,7 +8,7 @@
  * asked first. The client leaves it if it is a replica now, or if it is unreachable and a replica
  * has been promoted. A replica that left while the primary ran is a copy, and never succeeds it.
  */
-import { nowMs } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { ConnectionError, ReplyError } from "../client-errors.ts";
 import type { Request } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
@@ -113,7 +113,7 @@ export class Deployment {
   /** Asks the nodes, and lets the survey adopt what is credible. `ranked` includes the seeds. */
   async find(survey: Survey, ranked: readonly string[]): Promise<void> {
     if (this.kind === "single") return this.#findPrimary(survey);
-    const startMs = nowMs();
+    const startMs = realTime.nowMs();
     const doubtful: Report[] = [];
     let hasAnswer = false;
     for (const address of ranked) {
@@ -138,11 +138,11 @@ export class Deployment {
   }
 
   #isGraceOver(): boolean {
-    return nowMs() - this.#lostMs! >= this.#graceMs;
+    return realTime.nowMs() - this.#lostMs! >= this.#graceMs;
   }
 
   async #findPrimary(survey: Survey): Promise<void> {
-    const startMs = nowMs();
+    const startMs = realTime.nowMs();
     const primary = this.primary!;
     const returned = this.#returned;
     this.#returned = null;

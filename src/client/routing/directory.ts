@@ -4,7 +4,7 @@
  */
 import { toBinary, writeAscii } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { jittered, nowMs, sleep } from "../../env/client-time.ts";
+import { jittered, realTime } from "../../env/real-time.ts";
 import { SLOTS } from "../../limits.ts";
 import { normalAddress } from "../addresses.ts";
 import { ConnectionError, ReplyError } from "../client-errors.ts";
@@ -199,14 +199,14 @@ export class Directory {
       reply.mark === "-"
         ? this.#named.has(address) && !isIn(await ask("CLUSTER", "SLOTS"), address)
         : info["cluster_known_nodes"] === "1" && info["cluster_slots_assigned"] === "0";
-    if (hasLeft) this.suspects.set(address, nowMs());
+    if (hasLeft) this.suspects.set(address, realTime.nowMs());
     return hasLeft;
   }
 
   /** Outside a cluster or quorum, asks the primary whether its role or its replicas have changed. */
   async lookForReplicas(): Promise<void> {
     const { primary } = this.deployment;
-    if (primary === null || nowMs() < this.#nextLookMs) return;
+    if (primary === null || realTime.nowMs() < this.#nextLookMs) return;
     this.#nextLookMs = Infinity;
     let gapMs = LOOK_GAP_MS;
     const reply = await this.#peers.ask(primary, "ROLE").catch((error: Error) => {
@@ -214,7 +214,7 @@ export class Directory {
       return null;
     });
     if (reply?.mark === "-" && !/^(?:LOADING|BUSY) /.test(stringOf(reply))) return;
-    this.#nextLookMs = nowMs() + gapMs;
+    this.#nextLookMs = realTime.nowMs() + gapMs;
     const isNews =
       reply === null
         ? !this.isLone && gapMs === LOOK_GAP_MS
@@ -227,7 +227,7 @@ export class Directory {
 
   /** A new replica may announce an address that leads nowhere from here. Reads then avoid it. */
   async #tryOut(address: string): Promise<void> {
-    await this.#ask(address, false).catch(() => this.suspects.set(address, nowMs()));
+    await this.#ask(address, false).catch(() => this.suspects.set(address, realTime.nowMs()));
   }
 
   /** Asks the primaries that the client has left whether they are back. */
@@ -259,13 +259,14 @@ export class Directory {
   refresh(willRepeat = false): Promise<Error | null> {
     this.#refreshing ??= this.#askAround(willRepeat).finally(() => {
       this.#refreshing = null;
-      this.#nextRefreshMs = nowMs() + jittered(REFRESH_GAP_MS);
+      this.#nextRefreshMs = realTime.nowMs() + jittered(REFRESH_GAP_MS);
     });
     return this.#refreshing;
   }
 
   async #askAround(willRepeat: boolean): Promise<Error | null> {
-    if (nowMs() < this.#nextRefreshMs) await sleep(this.#nextRefreshMs - nowMs());
+    if (realTime.nowMs() < this.#nextRefreshMs)
+      await realTime.sleep(this.#nextRefreshMs - realTime.nowMs());
     // At the start, the program's own address comes first.
     const spread = (i: number): number => (this.deployment.kind === null ? i : jittered(1));
     const ranked = this.#candidates()
@@ -276,7 +277,7 @@ export class Directory {
     let opinions = 0;
     let refusal = null as ReplyError | null;
     const reject = (address: string, cause: string): void => {
-      this.suspects.set(address, nowMs());
+      this.suspects.set(address, realTime.nowMs());
       causes.push(cause);
     };
     const survey: Survey = {

@@ -5,7 +5,7 @@
 
 import { AS_BUFFERS } from "../../api/reply-decoder.ts";
 import { latin1, latin1Bytes } from "../../base/bytes.ts";
-import { unixMs } from "../../env/client-time.ts";
+import { unixMs } from "../../env/real-time.ts";
 import type { Connection, Word } from "../connection.ts";
 import { exchange, type Peers } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
@@ -58,8 +58,7 @@ export class PushLine {
   /** Resolves when the server has confirmed the name. */
   async join(verb: Verb, name: string, tenant: Tenant): Promise<void> {
     const key = `${verb} ${name}`;
-    const topic = this.#topics.get(key) ?? { name, tenants: new Map() };
-    this.#topics.set(key, topic);
+    const topic = this.#topics.getOrInsert(key, { name, tenants: new Map() });
     topic.tenants.set(tenant, false);
     const asked = this.#ask(verb, latin1Bytes(name));
     void this.#connection.answered().then(() => {

@@ -1,7 +1,7 @@
 /** Knows where a call goes, and what a failure of it means. `call.ts` has the steps of a call. */
 
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
-import { nowMs, repeat, within } from "../../env/client-time.ts";
+import { realTime, repeat, within } from "../../env/real-time.ts";
 import { SLOTS } from "../../limits.ts";
 import { VERSION } from "../../version.ts";
 import { normalAddress } from "../addresses.ts";
@@ -68,7 +68,7 @@ export class Router implements BacklogHost {
   readonly #onlyLane = new Lane();
   #turn = 0;
   #redialedMs = -Infinity;
-  #checkedMs: number = nowMs();
+  #checkedMs: number = realTime.nowMs();
   /** The application's calls that have yet to end. */
   #pending = 0;
   /** Set by `quit`. */
@@ -155,7 +155,7 @@ export class Router implements BacklogHost {
         await this.directory.lookForReplicas();
         continue;
       }
-      for (const address of stalled) this.directory.suspects.set(address, nowMs());
+      for (const address of stalled) this.directory.suspects.set(address, realTime.nowMs());
       await this.directory.refresh(true);
       const listed = this.directory.nodes();
       for (const address of peers.stalled(STALL_MS).filter((one) => !listed.includes(one))) {
@@ -180,7 +180,7 @@ export class Router implements BacklogHost {
     const { shards, suspects } = this.directory;
     if (written?.token === null || this.directory.scopeOf(key!) !== undefined) return null;
     const sound = shards[slot ?? 0]?.replicas.filter(
-      (each) => nowMs() - (suspects.get(each) ?? -Infinity) > SUSPECT_MS,
+      (each) => realTime.nowMs() - (suspects.get(each) ?? -Infinity) > SUSPECT_MS,
     );
     return sound?.length ? { address: sound[this.#turn++ % sound.length]!, kind: "replica" } : null;
   }
@@ -210,14 +210,14 @@ export class Router implements BacklogHost {
   mayRetry(isRead: boolean, error: Error, { address, kind }: Target): boolean {
     if (error instanceof ConnectionError) {
       if (this.peers.isClosed || error.code === "CLOSED") return false;
-      this.directory.suspects.set(address, nowMs());
+      this.directory.suspects.set(address, realTime.nowMs());
       void this.directory.refresh();
       return isRead || error.code === "UNREACHABLE";
     }
     if (kind === "replica") return true;
     if (!OUTDATED.test(error.message)) return PASSING.test(error.message);
-    if (DEMOTED.test(error.message) && nowMs() - this.#redialedMs > REDIAL_MS) {
-      this.#redialedMs = nowMs();
+    if (DEMOTED.test(error.message) && realTime.nowMs() - this.#redialedMs > REDIAL_MS) {
+      this.#redialedMs = realTime.nowMs();
       this.peers.distrust(address);
     }
     void this.directory.refresh();
@@ -238,9 +238,9 @@ export class Router implements BacklogHost {
 
   #checkMapFor({ requests, slot }: Errand): void {
     if (slot !== null || !(this.directory.isCluster || this.directory.isQuorum)) return;
-    if (nowMs() - this.#checkedMs < PUBLISH_CHECK_MS) return;
+    if (realTime.nowMs() - this.#checkedMs < PUBLISH_CHECK_MS) return;
     if (lowerWord(requests[0]![0]) !== "publish") return;
-    this.#checkedMs = nowMs();
+    this.#checkedMs = realTime.nowMs();
     void this.directory.confirm(this.peers);
   }
 

@@ -1,5 +1,5 @@
 /** Holds the calls that are made before the client knows its servers and their commands. */
-import { nowMs, sleep } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { ConnectionError, closedError, withCallers } from "../client-errors.ts";
 import { pauseMsAfter } from "./back-off.ts";
 import { backlogFullError, WAITING_MAX } from "./call-backlog.ts";
@@ -39,9 +39,9 @@ export class Startup {
       }
       this.#fail(
         isUnreachable ? new ConnectionError("UNREACHABLE", error.message) : error,
-        nowMs(),
+        realTime.nowMs(),
       );
-      await sleep(pauseMsAfter(failures));
+      await realTime.sleep(pauseMsAfter(failures));
     }
   }
 
@@ -51,7 +51,7 @@ export class Startup {
     void this.#try();
     return new Promise((resolve, reject) => {
       const call: Early = {
-        endMs: nowMs() + this.#timeoutMs,
+        endMs: realTime.nowMs() + this.#timeoutMs,
         go: () => resolve(Promise.try(start)),
         fail: (error) => resolve(withCallers(error, command)),
       };

@@ -1,7 +1,7 @@
 /** Keeps channels subscribed on whichever nodes serve them. Their names are binary strings. */
 import { AS_TEXT } from "../../api/reply-decoder.ts";
 import { fromBinary, latin1Bytes } from "../../base/bytes.ts";
-import { repeat, unixMs } from "../../env/client-time.ts";
+import { repeat, unixMs } from "../../env/real-time.ts";
 import { ConnectionError } from "../client-errors.ts";
 import { BackOff } from "./back-off.ts";
 import type { BufferListener, Gap, Subscriber } from "./client-types.ts";

@@ -4,7 +4,7 @@
  */
 
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
-import { nowMs } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { closedError, ReplyError } from "../client-errors.ts";
 import type { Connection, Word } from "../connection.ts";
 import { BackOff } from "./back-off.ts";
@@ -145,9 +145,9 @@ export class Watches {
 
   async #pauseAfter(refusal: ReplyError, slot: number): Promise<void> {
     const last = this.#refusals.get(slot);
-    const isRecent = last !== undefined && nowMs() - last.lastMs < REFUSAL_GAP_MS;
+    const isRecent = last !== undefined && realTime.nowMs() - last.lastMs < REFUSAL_GAP_MS;
     const backOff = isRecent ? last.backOff : new BackOff(this.#router.timeoutMs);
-    this.#refusals.set(slot, { backOff, lastMs: nowMs() });
+    this.#refusals.set(slot, { backOff, lastMs: realTime.nowMs() });
     await backOff.pause(refusal);
   }
 

@@ -9,7 +9,7 @@
  *
  * For a witness that cannot be asked, the replicas' offsets in ROLE stand in.
  */
-import { nowMs, sleep } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { ConnectionError, ReplyError } from "../client-errors.ts";
 import { lowerWord } from "../command-info.ts";
 import { type Connection, errorOf } from "../connection.ts";
@@ -121,7 +121,7 @@ class Rounds {
   }
 
   #patienceUntil(endMs: number): number {
-    return Math.max(0, endMs - nowMs()) + this.#timeoutMs;
+    return Math.max(0, endMs - realTime.nowMs()) + this.#timeoutMs;
   }
 
   #isEnough(counts: Counts): boolean {
@@ -134,9 +134,9 @@ class Rounds {
    */
   #choose(free: readonly Connection[], waits: readonly Wait[]): Connection | undefined {
     const last = free.find((each) => each === this.#target);
-    const heldMs = this.#turnMs === null ? Infinity : nowMs() - this.#turnMs;
+    const heldMs = this.#turnMs === null ? Infinity : realTime.nowMs() - this.#turnMs;
     if (last && waits.every(({ startMs, endMs }) => heldMs < (endMs - startMs) / 2)) return last;
-    this.#turnMs = nowMs();
+    this.#turnMs = realTime.nowMs();
     return free.find((each) => each !== last) ?? last;
   }
 
@@ -147,14 +147,14 @@ class Rounds {
     const waits = batches.flatMap((batch) => batch.waits);
     const endMs = waits.reduce((first, wait) => Math.min(first, wait.endMs), Infinity);
     const leastMs = waits.length > 1 ? SLICE_MS_MIN : 1;
-    const sliceMs = Math.min(longestMs, Math.max(leastMs, Math.ceil(endMs - nowMs())));
+    const sliceMs = Math.min(longestMs, Math.max(leastMs, Math.ceil(endMs - realTime.nowMs())));
     const free = lagging().filter((each) => peers.isIdle(each) || peers.isShared(each));
     const target = this.#choose(free, waits);
-    const startMs = nowMs();
+    const startMs = realTime.nowMs();
     const isMet = target !== undefined && (await this.#block(batches, target, sliceMs, endMs));
     if (isMet) this.#turnMs = null;
     // The server has given up early, as after CLIENT UNBLOCK.
-    const isCut = target !== undefined && !isMet && nowMs() - startMs < sliceMs / 2;
+    const isCut = target !== undefined && !isMet && realTime.nowMs() - startMs < sliceMs / 2;
     const others = lagging().filter((each) => each !== target);
     const mayBlock = target === undefined || isMet;
     const results = await Promise.all(others.map((each) => this.#poll(batches, each, mayBlock)));
@@ -162,10 +162,10 @@ class Rounds {
     const offsets = batches.some(({ offset }) => offset !== null)
       ? await this.#offsets(isAnyMet || target === undefined)
       : null;
-    for (const batch of batches) this.#settle(batch, offsets, isCut ? Infinity : nowMs());
-    const leftMs = startMs + sliceMs - nowMs();
+    for (const batch of batches) this.#settle(batch, offsets, isCut ? Infinity : realTime.nowMs());
+    const leftMs = startMs + sliceMs - realTime.nowMs();
     if (target === undefined && !isAnyMet && leftMs > 0 && this.#batches.size > 0)
-      await sleep(leftMs);
+      await realTime.sleep(leftMs);
     return isAnyMet;
   }
 
@@ -298,7 +298,7 @@ export class WriteWaits {
     // The server refuses it at once, in its own words.
     if (!isValid) return answerOf(countsOf(await peers.call(address, ...words)));
     const wanted = texts.map(Number);
-    const startMs = nowMs();
+    const startMs = realTime.nowMs();
     const endMs = startMs + (wanted.pop() || Infinity);
     if (this.#mayLackLastWrite(address)) return this.#unconfirmed(address, wanted, endMs);
     const witnesses = peers.witnessesAt(address);
@@ -337,7 +337,7 @@ export class WriteWaits {
   #mayLackLastWrite(address: string): boolean {
     const { writtenMs } = this.#peers.witnessesAt(address);
     return this.#peers
-      .lostWriters(Math.max(writtenMs, nowMs() - this.#timeoutMs))
+      .lostWriters(Math.max(writtenMs, realTime.nowMs() - this.#timeoutMs))
       .some((writer) => writer === address || !this.#directory.primaries().has(writer));
   }
 
@@ -363,7 +363,7 @@ export class WriteWaits {
     if (wanted.some((count) => count > 0)) {
       if (endMs === Infinity)
         throw lost(address, "The connection of an earlier write cannot confirm it");
-      await sleep(Math.min(Math.max(0, endMs - nowMs()), SLICE_MS_MAX));
+      await realTime.sleep(Math.min(Math.max(0, endMs - realTime.nowMs()), SLICE_MS_MAX));
     }
     return answerOf(wanted.map(() => 0));
   }

@@ -118,8 +118,7 @@ export class Claims {
       this.#doubtedMs.delete(sender);
       return false;
     }
-    const sinceMs = this.#doubtedMs.get(sender) ?? nowMs;
-    this.#doubtedMs.set(sender, sinceMs);
+    const sinceMs = this.#doubtedMs.getOrInsert(sender, nowMs);
     return nowMs - sinceMs < settings.nodeTimeoutMs;
   }
 

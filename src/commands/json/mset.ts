@@ -84,8 +84,7 @@ function planWrites(
       continue;
     }
     if (p === 0) refuse(NOT_AT_ROOT);
-    const plan = plans.get(p) ?? new WritePlan(open(db, p), budget);
-    plans.set(p, plan);
+    const plan = plans.getOrInsertComputed(p, () => new WritePlan(open(db, p), budget));
     const root = replaced.get(p);
     replaced.delete(p);
     const change = root === undefined || plan.replace(root) ? plan.add(path, value) : undefined;

@@ -81,8 +81,7 @@ export class ListModel {
 
   #move(list: string[], to: string, from: string, where: string): string {
     const value = from === "LEFT" ? list.shift()! : list.pop()!;
-    const target = this.lists.get(to) ?? [];
-    this.lists.set(to, target);
+    const target = this.lists.getOrInsert(to, []);
     if (where === "LEFT") target.unshift(value);
     else target.push(value);
     return bulk(value);

@@ -19,7 +19,7 @@ import {
   numberOf,
   stringOf,
 } from "../../client/reply-values.ts";
-import { unixMs } from "../../env/client-time.ts";
+import { unixMs } from "../../env/real-time.ts";
 import { counted, duration } from "../../tool/wording.ts";
 import { visibleLine } from "../escapes.ts";
 import { CLIENT_NAME, isPartOfInfo } from "../own-clients.ts";

@@ -3,7 +3,7 @@ import type { Member } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import { checked, infoOf, mapOf, numberOf, pairsOf } from "../../client/reply-values.ts";
-import { nowMs } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { sum } from "../../tool/wording.ts";
 import type { Extent, OwnClients } from "../own-clients.ts";
 import type { Figure } from "../picture.ts";
@@ -26,7 +26,7 @@ class CallRate {
 
   /** `replayed` of the calls have repeated the writes of another process. */
   update(calls: [string, number][], ownOf: (command: string) => number, replayed: number): void {
-    const [ms, before] = [nowMs(), this.#counts];
+    const [ms, before] = [realTime.nowMs(), this.#counts];
     let added = -Math.max(0, replayed - this.#replayed);
     this.#counts = new Map();
     this.used.clear();

@@ -4,7 +4,7 @@
  */
 import { ConnectionError } from "../../client/client-errors.ts";
 import type { Peers } from "../../client/peers.ts";
-import { nowMs, unixMs, within } from "../../env/client-time.ts";
+import { realTime, unixMs, within } from "../../env/real-time.ts";
 
 export const PULSE_MS = 250;
 /** A node is pinged this long after its last answer, and is silent after that long without one. */
@@ -35,28 +35,28 @@ export class Pulse {
       if (!addresses.includes(address)) this.#beats.delete(address);
     for (const address of addresses) {
       const first = { isWaiting: false, answeredMs: -Infinity, owed: null, failure: null };
-      const beat = this.#beats.get(address) ?? first;
-      this.#beats.set(address, beat);
-      if (!beat.isWaiting && nowMs() - beat.answeredMs >= PAUSE_MS) void this.#ping(address, beat);
+      const beat = this.#beats.getOrInsert(address, first);
+      if (!beat.isWaiting && realTime.nowMs() - beat.answeredMs >= PAUSE_MS)
+        void this.#ping(address, beat);
     }
   }
 
   async #ping(address: string, beat: Beat): Promise<void> {
     beat.isWaiting = true;
-    beat.owed ??= { sinceMs: nowMs(), unixMs: unixMs() };
+    beat.owed ??= { sinceMs: realTime.nowMs(), unixMs: unixMs() };
     beat.failure = await this.#peers.ask(address, "PING").then(
       () => null,
       (error) => (error instanceof ConnectionError ? error : null),
     );
     if (beat.failure === null) beat.owed = null;
-    beat.answeredMs = nowMs();
+    beat.answeredMs = realTime.nowMs();
     beat.isWaiting = false;
   }
 
   /** The Unix time since which a node has been silent, if that is at least `ms` ago. */
   silentSince(address: string, ms: number = SILENT_MS): number | null {
     const owed = this.#beats.get(address)?.owed;
-    return owed && nowMs() - owed.sinceMs >= ms ? owed.unixMs : null;
+    return owed && realTime.nowMs() - owed.sinceMs >= ms ? owed.unixMs : null;
   }
 
   /** The error for a node that has been silent for `ms`. */

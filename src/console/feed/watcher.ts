@@ -16,7 +16,7 @@ import {
 } from "../../client/cluster-view.ts";
 import type { Access } from "../../client/peers.ts";
 import { slotOf } from "../../client/routing/directory.ts";
-import { nowMs, repeat, sleep, unixMs } from "../../env/client-time.ts";
+import { realTime, repeat, unixMs } from "../../env/real-time.ts";
 import { bestWay, runningTasks } from "../../tool/cluster/atomic-moves.ts";
 import {
   findingsOf,
@@ -132,7 +132,7 @@ export class Watcher {
   /** Counts the changes of what the page shows: the rounds, and nodes that fall silent in one. */
   #edition = 1;
   #changed = Promise.withResolvers<void>();
-  #takenMs = nowMs();
+  #takenMs = realTime.nowMs();
   #silent: string[] = [];
   /** The nodes that do not know HOTKEYS are asked only once. */
   readonly #withoutHotKeys = new Set<string>();
@@ -158,7 +158,7 @@ export class Watcher {
   async #keepPolling(): Promise<void> {
     await this.picture.catch(() => undefined);
     while (!this.#peers.isClosed) {
-      await sleep(this.#round < this.#quickUntil ? QUICK_ROUND_MS : ROUND_MS);
+      await realTime.sleep(this.#round < this.#quickUntil ? QUICK_ROUND_MS : ROUND_MS);
       const next = this.#poll();
       await next.catch(() => undefined);
       this.picture = next;
@@ -195,7 +195,7 @@ export class Watcher {
     if (round === this.#edition) await this.#changed.promise;
     const edition = this.#edition;
     const picture = withSilence(await this.picture, this.#silent);
-    return { ...picture, round: edition, ageMs: Math.round(nowMs() - this.#takenMs) };
+    return { ...picture, round: edition, ageMs: Math.round(realTime.nowMs() - this.#takenMs) };
   }
 
   stop(): void {
@@ -242,7 +242,7 @@ export class Watcher {
 
   async #poll(): Promise<Picture> {
     const view = await survey(this.#peers, this.#seed, this.view);
-    const takenMs = nowMs();
+    const takenMs = realTime.nowMs();
     const roles = (of: View | null) =>
       of?.members.map(({ id, primaryId, silence }) => [id, primaryId, silence]).join();
     const isSlow = this.#round++ % SLOW_EVERY === 0;

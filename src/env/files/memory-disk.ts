@@ -139,8 +139,7 @@ export class MemoryDisk {
   }
 
   private output(path: string, kept: number, later: Later): DiskFile {
-    const file = this.files.get(path) ?? new MemoryFile();
-    this.files.set(path, file);
+    const file = this.files.getOrInsertComputed(path, () => new MemoryFile());
     if (kept === 0 || kept < file.size) file.modifiedMs = this.unixMs();
     file.truncate(kept);
     let isOpen = true;

@@ -160,9 +160,10 @@ export class EarlierScopes {
   }
 
   private copyFileOf(key: string): CopyFile {
-    const file = this.copyFiles.get(key) ?? new CopyFile(this.files, this.host.journal, key);
-    this.copyFiles.set(key, file);
-    return file;
+    return this.copyFiles.getOrInsertComputed(
+      key,
+      () => new CopyFile(this.files, this.host.journal, key),
+    );
   }
 
   private replaced(key: string): void {

@@ -3,6 +3,7 @@ import { errorOf } from "../../client/connection.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import { itemsOf, numberOf, stringOf } from "../../client/reply-values.ts";
 import type { Endpoint } from "../../env/network.ts";
+import { table } from "../wording.ts";
 import type { Caller } from "./caller.ts";
 import { textOf } from "./format.ts";
 import type { CliOptions } from "./options.ts";
@@ -91,19 +92,16 @@ export async function bigKeys(
       found.set(type, largest);
     }
   }
-  return table(found, quote);
+  return summary(found, quote);
 }
 
-function table(found: ReadonlyMap<string, Largest>, quote: (text: string) => string): string {
+function summary(found: ReadonlyMap<string, Largest>, quote: (text: string) => string): string {
   const lines = [["type", "keys", "average", "largest", ""]];
   for (const [type, { keys, total, size, name }] of found) {
     const unit = SIZES.get(type)?.[1] ?? "";
     lines.push([type, String(keys), (total / keys).toFixed(1), `${size} ${unit}`, quote(name)]);
   }
-  const widths = lines[0]!.map((_, column) =>
-    Math.max(...lines.map((line) => line[column]!.length)),
-  );
-  const cells = (line: string[]): string[] =>
-    line.map((cell, column) => cell.padEnd(widths[column]!));
-  return lines.map((line) => `${cells(line).join("  ").trimEnd()}\n`).join("");
+  return table("lllll", lines)
+    .map((line) => `${line.trimStart()}\n`)
+    .join("");
 }

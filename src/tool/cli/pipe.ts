@@ -1,9 +1,9 @@
 /** `--pipe`: sends standard input as it is, and counts the replies. */
 import { errorOf } from "../../client/connection.ts";
 import { stringOf } from "../../client/reply-values.ts";
-import { repeat } from "../../env/client-time.ts";
 import { randomHex } from "../../env/entropy.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
+import { repeat } from "../../env/real-time.ts";
 import type { Caller } from "./caller.ts";
 import { textOf } from "./format.ts";
 

@@ -10,7 +10,7 @@ import {
   type View,
 } from "../../client/cluster-view.ts";
 import { pairsOf, stringOf } from "../../client/reply-values.ts";
-import { nowMs, sleep } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { Refusal } from "../flags.ts";
 import { runningTasks } from "./atomic-moves.ts";
 import { doubtfulImports, refuseDoubtful } from "./doubtful-keys.ts";
@@ -65,10 +65,10 @@ export function notServing(view: View): string | null {
 
 /** Reads the view, giving the nodes a moment to agree, and a new replica to load. */
 export async function calmView({ peers, seed }: Context): Promise<View> {
-  for (const endMs = nowMs() + GOSSIP_MS; ; await sleep(100)) {
+  for (const endMs = realTime.nowMs() + GOSSIP_MS; ; await realTime.sleep(100)) {
     const view = await readView(peers, seed);
     const isCalm = !view.members.some(isLoading) && disagreement(view) === null;
-    if (isCalm || nowMs() > endMs) return view;
+    if (isCalm || realTime.nowMs() > endMs) return view;
   }
 }
 

@@ -8,7 +8,7 @@ import { figure, type Member, productOf } from "../../client/cluster-view.ts";
 import type { Peers, Request } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import { checked, type Fields, fieldsOf, itemsOf, stringOf } from "../../client/reply-values.ts";
-import { nowMs, sleep } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { named } from "./findings.ts";
 import { type Context, EXPLAIN_AFTER_MS, order, Stopped, until } from "./job.ts";
 import type { Finding } from "./plan.ts";
@@ -136,12 +136,12 @@ export async function moveAtomically(
   // Valkey does not return the id, so the task is the one that was not there before.
   const earlier = new Set((await tasksOf(peers, driver)).map(({ id }) => id));
   await order(context, driver, [request]);
-  let explainMs = nowMs() + EXPLAIN_AFTER_MS;
+  let explainMs = realTime.nowMs() + EXPLAIN_AFTER_MS;
   for (let pauseMs = 5; ; pauseMs = Math.min(pauseMs * 2, 200)) {
-    await sleep(pauseMs);
+    await realTime.sleep(pauseMs);
     const task = (await tasksOf(peers, driver)).find(({ id }) => !earlier.has(id));
     if (task?.state === "done") break;
-    if (nowMs() > explainMs) {
+    if (realTime.nowMs() > explainMs) {
       explainMs = Number.POSITIVE_INFINITY;
       context.note(
         `Still waiting: ${to.name} and its replicas do not have ${named(slots)} yet. To see whether a node holds that up: zerohop cluster check ${context.seed}`,

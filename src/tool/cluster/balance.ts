@@ -66,8 +66,11 @@ class Planner {
 
   #move(slot: number, from: Bin, to: Bin): void {
     const pair = `${from.index} ${to.index}`;
-    const transfer = this.transfers.get(pair) ?? { from: from.index, to: to.index, slots: [] };
-    this.transfers.set(pair, transfer);
+    const transfer = this.transfers.getOrInsert(pair, {
+      from: from.index,
+      to: to.index,
+      slots: [],
+    });
     transfer.slots.push(slot);
     from.load -= this.#loadOf(slot);
     to.load += this.#loadOf(slot);

@@ -6,8 +6,8 @@ import { ReplyError } from "../../client/client-errors.ts";
 import { errorOf } from "../../client/connection.ts";
 import { Peers } from "../../client/peers.ts";
 import { checked } from "../../client/reply-values.ts";
-import { nowMs } from "../../env/client-time.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
+import { realTime } from "../../env/real-time.ts";
 import { ACCESS_FLAGS, accessOf, Flags, Refusal } from "../flags.ts";
 import { counted, duration, grouped } from "../wording.ts";
 import type { FileContext } from "./backup/common.ts";
@@ -158,9 +158,9 @@ class ClusterCommand {
       if (!flags.has("yes") && verb !== FILE_VERBS.get("backup")) await this.#confirm();
       if (!this.#hasBegun) this.#terminal.onInterrupt(() => this.#interrupt(context));
       this.#hasBegun = true;
-      const beganMs = nowMs();
+      const beganMs = realTime.nowMs();
       await runJob(context, job, ({ text }) => this.#printer.print({ type: "step", text }));
-      tookMs += nowMs() - beganMs;
+      tookMs += realTime.nowMs() - beganMs;
     }
     return this.#hasBegun ? `Done in ${duration(tookMs)}.` : "Nothing to do.";
   }

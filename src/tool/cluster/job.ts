@@ -8,7 +8,7 @@ import type { Member, View } from "../../client/cluster-view.ts";
 import type { Peers, Request } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import { stringOf } from "../../client/reply-values.ts";
-import { nowMs, sleep } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { Refusal } from "../flags.ts";
 import type { Plan, Progress } from "./plan.ts";
 
@@ -88,14 +88,14 @@ export async function until(
     const text = await obstacle();
     if (text === null) return;
     stopIfAsked(context);
-    if (text !== last) sinceMs = nowMs();
+    if (text !== last) sinceMs = realTime.nowMs();
     last = text;
-    if (nowMs() - sinceMs > GIVE_UP_AFTER_MS) throw new Error(text);
-    if (nowMs() - sinceMs > EXPLAIN_AFTER_MS && explained !== text) {
+    if (realTime.nowMs() - sinceMs > GIVE_UP_AFTER_MS) throw new Error(text);
+    if (realTime.nowMs() - sinceMs > EXPLAIN_AFTER_MS && explained !== text) {
       explained = text;
       context.note(`Still waiting: ${text}`);
     }
-    await sleep(pauseMs);
+    await realTime.sleep(pauseMs);
   }
 }
 

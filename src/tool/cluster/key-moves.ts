@@ -3,7 +3,7 @@ import { parseAddress } from "../../client/addresses.ts";
 import type { Member } from "../../client/cluster-view.ts";
 import type { Request } from "../../client/peers.ts";
 import { bytesOf, itemsOf, numberOf } from "../../client/reply-values.ts";
-import { nowMs, unixMs } from "../../env/client-time.ts";
+import { realTime, unixMs } from "../../env/real-time.ts";
 import { type Context, ORDER_PATIENCE_MS, order } from "./job.ts";
 import { countKeys } from "./slot-loads.ts";
 
@@ -84,9 +84,9 @@ export class KeyMover {
       for (;;) {
         const keys = await this.#list(slot);
         if (keys.length === 0) break;
-        const beganMs = nowMs();
+        const beganMs = realTime.nowMs();
         const isClean = await this.#migrate(keys);
-        const pauseMs = nowMs() - beganMs;
+        const pauseMs = realTime.nowMs() - beganMs;
         if (!isClean) for (const key of keys) await this.#settleTwin(key, loser);
         if (pauseMs > PAUSE_AIM_MS) this.#batch = Math.max(BATCH_MIN, this.#batch / 2);
         else if (keys.length === this.#batch) this.#batch = Math.min(BATCH_MAX, this.#batch * 2);

@@ -2,7 +2,7 @@
 
 import { slotsText } from "../../base/slot-ranges.ts";
 import { figure, type Member, type View } from "../../client/cluster-view.ts";
-import { nowMs, sleep } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { Refusal } from "../flags.ts";
 import { counted, size, sum } from "../wording.ts";
 import { MOVER_NAME, untilAgreed } from "./agreement.ts";
@@ -36,7 +36,7 @@ class Run {
   readonly #loads: Loads;
   readonly #progress: Progress;
   /** Pauses push it forward, so that they count neither for the rate nor for the time left. */
-  #beganMs = nowMs();
+  #beganMs = realTime.nowMs();
   readonly #work: number;
   #bytes = 0;
 
@@ -76,14 +76,15 @@ class Run {
     const [context, progress] = [this.#context, this.#progress];
     this.#bytes += bytes;
     const dueMs = this.#beganMs + (1000 * this.#bytes) / context.bytesPerSecond;
-    const tookMs = Math.max(dueMs, nowMs()) - this.#beganMs;
+    const tookMs = Math.max(dueMs, realTime.nowMs()) - this.#beganMs;
     const done = Math.max(1, this.#bytes + progress.slots * SLOT_BYTES);
     progress.keys += keys;
     progress.bytesPerSecond = Math.round((1000 * this.#bytes) / tookMs);
     progress.leftMs = Math.round(Math.max(0, (tookMs * (this.#work - done)) / done));
     if (pauseMs !== null) progress.longestPauseMs = Math.max(progress.longestPauseMs ?? 0, pauseMs);
     context.progress({ ...progress });
-    while (nowMs() < dueMs && !context.isStopping) await sleep(Math.min(100, dueMs - nowMs()));
+    while (realTime.nowMs() < dueMs && !context.isStopping)
+      await realTime.sleep(Math.min(100, dueMs - realTime.nowMs()));
   }
 
   async move({ from, to, slots }: Move, way: Way): Promise<void> {
@@ -96,9 +97,9 @@ class Run {
     const limit = way === "MIGRATE" ? KEY_BATCH : ATOMIC_BATCH;
     const room = isCache(to) ? CACHE_SHARE * figure(to, "maxmemory") : limit.bytes;
     for (const batch of this.#batches(slots, { ...limit, bytes: Math.min(limit.bytes, room) })) {
-      const pausedMs = nowMs();
-      while (context.isPaused && !context.isStopping) await sleep(100);
-      this.#beganMs += nowMs() - pausedMs;
+      const pausedMs = realTime.nowMs();
+      while (context.isPaused && !context.isStopping) await realTime.sleep(100);
+      this.#beganMs += realTime.nowMs() - pausedMs;
       stopIfAsked(context);
       if (way === "MIGRATE") {
         await mover.move(batch);

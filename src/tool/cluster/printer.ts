@@ -1,7 +1,7 @@
 /** Prints what the tool has to say: as text, or with `--json` as one object a line. */
 import { toBinary } from "../../base/bytes.ts";
-import { nowMs } from "../../env/client-time.ts";
 import type { Terminal } from "../../env/process/terminal.ts";
+import { realTime } from "../../env/real-time.ts";
 import { counted, duration, grouped, size, table } from "../wording.ts";
 import { type CopyProgress, measured, type Plan, type Progress } from "./plan.ts";
 import type { Checkup } from "./verbs/check.ts";
@@ -125,8 +125,8 @@ export class Printer {
   print(message: Message): void {
     const isLive = this.#terminal.isShown && !this.#isJson;
     const isPassing = message.type === "progress" && isUnfinished(message);
-    if (isPassing && nowMs() < this.#nextProgressMs) return;
-    this.#nextProgressMs = nowMs() + (isLive ? 250 : 2000);
+    if (isPassing && realTime.nowMs() < this.#nextProgressMs) return;
+    this.#nextProgressMs = realTime.nowMs() + (isLive ? 250 : 2000);
     if (this.#isLineOpen) this.#terminal.print(CLEAR_LINE);
     this.#isLineOpen = isLive && isPassing;
     const lines = this.#isJson ? [JSON.stringify(message)] : linesOf(message);

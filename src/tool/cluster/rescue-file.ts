@@ -1,6 +1,7 @@
 /** Keeps the losing copies of keys in RDB files, which any server can load. */
-import { unixMs } from "../../env/client-time.ts";
+
 import type { Terminal } from "../../env/process/terminal.ts";
+import { unixMs } from "../../env/real-time.ts";
 import { writeFileEnd, writeFileHead, writeKey, writeSelect } from "../../rdb/file.ts";
 import { RdbWriter } from "../../rdb/writer.ts";
 import type { KeyCopy } from "./job.ts";

@@ -11,7 +11,7 @@ import {
 } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
 import { itemsOf, mapOf, numberOf } from "../../client/reply-values.ts";
-import { sleep } from "../../env/client-time.ts";
+import { realTime } from "../../env/real-time.ts";
 import { SLOTS } from "../../limits.ts";
 import { counted, sum } from "../wording.ts";
 import { arrivingSlots } from "./atomic-moves.ts";
@@ -102,7 +102,7 @@ export async function strayFindings(
 ): Promise<Finding[]> {
   const first = await poll(peers, view, filter);
   if (first.length === 0) return [];
-  await sleep(SECOND_POLL_MS);
+  await realTime.sleep(SECOND_POLL_MS);
   const second = await poll(peers, await readView(peers, seed), filter);
   return second.filter(({ what }) => first.some((finding) => finding.what === what));
 }

@@ -64,8 +64,7 @@ export function tendDefinitions(server: Server): void {
   if (cluster === null) return;
   const { all, revision } = services.indexes.catalog.contents;
   if (revision === null && !all.some(isSpanning)) return;
-  const upkeep = upkeeps.get(cluster) ?? { agreed: "", dueMs: 0, retryMs: RETRY_MS_MIN };
-  upkeeps.set(cluster, upkeep);
+  const upkeep = upkeeps.getOrInsert(cluster, { agreed: "", dueMs: 0, retryMs: RETRY_MS_MIN });
   const { isShared, ownRanges, primaries } = ownersOf(cluster);
   const isReady = cluster.isUp && !primaries.some(({ hasFailed }) => hasFailed);
   if (!isShared || ownRanges === "" || !isReady) {

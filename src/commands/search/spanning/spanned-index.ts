@@ -27,12 +27,9 @@ export function namesSpanning({ isApplying, mayBlock, server }: Session, name: s
 const digests = new WeakMap<Definition, string>();
 
 export function digestOfDefinition(definition: Definition): string {
-  let digest = digests.get(definition);
-  if (digest === undefined) {
-    digest = sha256Hex(latin1Bytes(JSON.stringify(definition.words))).slice(0, 16);
-    digests.set(definition, digest);
-  }
-  return digest;
+  return digests.getOrInsertComputed(definition, ({ words }) =>
+    sha256Hex(latin1Bytes(JSON.stringify(words))).slice(0, 16),
+  );
 }
 
 /** On a primary: the index that a coordinator has named. */

@@ -2,7 +2,7 @@
 import { livePrimaries, mergeView, type View } from "../../../client/cluster-view.ts";
 import { plainLine } from "../../../client/node-lines.ts";
 import { infoOf } from "../../../client/reply-values.ts";
-import { nowMs } from "../../../env/client-time.ts";
+import { realTime } from "../../../env/real-time.ts";
 import { SLOTS } from "../../../limits.ts";
 import { Refusal } from "../../flags.ts";
 import { calmView, refuseOtherMover, refuseSilent } from "../agreement.ts";
@@ -35,7 +35,7 @@ async function singleView({ peers, seed }: Context): Promise<View> {
 export class Meter {
   readonly #context: FileContext;
   readonly #bytesTotal: number | null;
-  readonly #beganMs = nowMs();
+  readonly #beganMs = realTime.nowMs();
   bytes = 0;
   keys = 0;
 
@@ -51,13 +51,13 @@ export class Meter {
       bytes: this.bytes,
       bytesTotal: this.#bytesTotal,
       keys: this.keys,
-      bytesPerSecond: (1000 * this.bytes) / Math.max(1, nowMs() - this.#beganMs),
+      bytesPerSecond: (1000 * this.bytes) / Math.max(1, realTime.nowMs() - this.#beganMs),
     });
   }
 
   /** How far the step is ahead of `--limit`. */
   get aheadMs(): number {
-    return (1000 * this.bytes) / this.#context.bytesPerSecond - (nowMs() - this.#beganMs);
+    return (1000 * this.bytes) / this.#context.bytesPerSecond - (realTime.nowMs() - this.#beganMs);
   }
 }
 

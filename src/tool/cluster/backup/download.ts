@@ -1,7 +1,7 @@
 /** Fetches a snapshot from a server, as a replica does. */
 import type { Access } from "../../../client/peers.ts";
 import type { Fields } from "../../../client/reply-values.ts";
-import { repeat } from "../../../env/client-time.ts";
+import { repeat } from "../../../env/real-time.ts";
 import { type Endpoint, openSocket } from "../../../env/sockets/client-socket.ts";
 import { requestBytes } from "../../../protocol/request.ts";
 import { ORDER_PATIENCE_MS } from "../job.ts";

@@ -21,8 +21,8 @@ import {
   stringOf,
 } from "../../../client/reply-values.ts";
 import { slotOf } from "../../../client/routing/directory.ts";
-import { sleep } from "../../../env/client-time.ts";
 import { BackupFolder } from "../../../env/files/backup-folder.ts";
+import { realTime } from "../../../env/real-time.ts";
 import { SLOTS } from "../../../limits.ts";
 import { NO_INDEXES } from "../../../rdb/indexes-aux.ts";
 import { absoluteExpiry, payloadOf } from "../../../rdb/payload.ts";
@@ -133,7 +133,7 @@ async function copyKeys(
       await sendKeys(context, view, own);
       meter.add(bytes, own.length);
       while (meter.aheadMs > 0 && !context.isStopping)
-        await sleep(Math.min(meter.aheadMs, PAUSE_MS_MAX));
+        await realTime.sleep(Math.min(meter.aheadMs, PAUSE_MS_MAX));
     });
     if (digest !== survey.digests[i]) throw new Error(`${file} changed during the restore.`);
   }

@@ -2,8 +2,8 @@
 
 import { latin1Bytes } from "../../../base/bytes.ts";
 import { slotOf } from "../../../client/routing/directory.ts";
-import { unixMs } from "../../../env/client-time.ts";
 import type { BackupFolder } from "../../../env/files/backup-folder.ts";
+import { unixMs } from "../../../env/real-time.ts";
 import { formatCatalog, mergeIndexes, NO_INDEXES, parseCatalog } from "../../../rdb/indexes-aux.ts";
 import { ruleDestinations } from "../../../rdb/series-rules.ts";
 import { sum } from "../../wording.ts";

@@ -11,7 +11,7 @@ import {
 import type { Request } from "../../../client/peers.ts";
 import type { ServerReply } from "../../../client/reply-reader.ts";
 import { numberOf, stringOf } from "../../../client/reply-values.ts";
-import { sleep } from "../../../env/client-time.ts";
+import { realTime } from "../../../env/real-time.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { readyToMove } from "../agreement.ts";
 import { type Context, type Job, matching, order, pick, type Step, until } from "../job.ts";
@@ -63,7 +63,7 @@ async function dismissSubscribers(context: Context, node: Member): Promise<void>
   const kill = ["CLIENT", "KILL", "TYPE", "pubsub"];
   const [killed] = await order(context, node, [kill], UNAVAILABLE);
   for (let left = killed?.mark === ":" && numberOf(killed) > 0 ? DISMISSALS : 0; left > 0; left--) {
-    await sleep(DISMISSAL_GAP_MS);
+    await realTime.sleep(DISMISSAL_GAP_MS);
     await order(context, node, [kill]);
   }
 }
@@ -76,7 +76,7 @@ async function holdMessages(context: Context, nodes: readonly Member[]): Promise
   // A load delays the reset, and might outlast the pause.
   await until(context, async () => loadingObstacle(nodes, await send(["CLUSTER", "INFO"], /^/)));
   await send(["CLIENT", "PAUSE", PAUSE_MS, "WRITE"], UNAVAILABLE);
-  await sleep(DELIVERY_MS);
+  await realTime.sleep(DELIVERY_MS);
 }
 
 function loadingObstacle(

@@ -1,4 +1,0 @@
-/** `zerohop/vitest`, for `setupFiles`. */
-import { kit } from "./kit.ts";
-
-await kit.beginPreset(false);
