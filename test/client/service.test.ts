@@ -1,5 +1,6 @@
 /** What a service needs of its client: signals, an early start, events, traces, names and bytes. */
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { tracingChannel } from "node:diagnostics_channel";
 import { once } from "node:events";
 import { type TestContext, test } from "node:test";
@@ -267,9 +268,14 @@ test("a script that returns a server's own text runs once", async (t) => {
     `MOVED 1 127.0.0.1:${node!.port}`,
     "MISDIRECTED writer is 127.0.0.1:1",
   ];
+  const sha = createHash("sha1").update(body).digest("hex");
   for (const message of texts) {
-    await assert.rejects(client.runScript(body, ["runs"], [message]), { message });
-    await assert.rejects(client.callAny("FCALL", "own", 1, "runs", message), { message });
+    // The server marks a quorum's refusal, since `Writers` sees only the text.
+    const from = (name: unknown) => ({
+      message: message.startsWith("MISDIRECTED") ? `${message} script: ${name}` : message,
+    });
+    await assert.rejects(client.runScript(body, ["runs"], [message]), from(sha));
+    await assert.rejects(client.callAny("FCALL", "own", 1, "runs", message), from("own"));
     assert.equal(await client.getdel("runs"), "2", message);
   }
   assert.equal(figureOf(node!, "cmdstat_fcall:calls="), texts.length);
