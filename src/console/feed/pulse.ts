@@ -16,8 +16,8 @@ const HEDGE_MS = 400;
 type Beat = {
   isWaiting: boolean;
   answeredMs: number;
-  /** The time of the first ping without an answer. */
-  owed: { readonly sinceMs: number; readonly unixMs: number } | null;
+  /** The first ping without an answer. Its wait counts pulses, so our own stalls add nothing. */
+  owed: { waitedMs: number; readonly unixMs: number } | null;
   failure: Error | null;
 };
 
@@ -36,6 +36,7 @@ export class Pulse {
     for (const address of addresses) {
       const first = { isWaiting: false, answeredMs: -Infinity, owed: null, failure: null };
       const beat = this.#beats.getOrInsert(address, first);
+      if (beat.owed !== null) beat.owed.waitedMs += PULSE_MS;
       if (!beat.isWaiting && realTime.nowMs() - beat.answeredMs >= PAUSE_MS)
         void this.#ping(address, beat);
     }
@@ -43,7 +44,7 @@ export class Pulse {
 
   async #ping(address: string, beat: Beat): Promise<void> {
     beat.isWaiting = true;
-    beat.owed ??= { sinceMs: realTime.nowMs(), unixMs: unixMs() };
+    beat.owed ??= { waitedMs: 0, unixMs: unixMs() };
     beat.failure = await this.#peers.ask(address, "PING").then(
       () => null,
       (error) => (error instanceof ConnectionError ? error : null),
@@ -56,7 +57,7 @@ export class Pulse {
   /** The Unix time since which a node has been silent, if that is at least `ms` ago. */
   silentSince(address: string, ms: number = SILENT_MS): number | null {
     const owed = this.#beats.get(address)?.owed;
-    return owed && realTime.nowMs() - owed.sinceMs >= ms ? owed.unixMs : null;
+    return owed && owed.waitedMs >= ms ? owed.unixMs : null;
   }
 
   /** The error for a node that has been silent for `ms`. */
