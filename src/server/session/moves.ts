@@ -121,7 +121,7 @@ export function mayStopToMove(session: ClientSession, isForced = false): boolean
 
 /** Ends the wait for a move that has failed. The caller must `resume` the session between turns. */
 export function stay(session: ClientSession): void {
-  if (session.waitsFor !== "move") return;
+  if (session.waitsFor !== "move" && session.waitsFor !== "offer") return;
   session.waits.set("nothing");
   if (!session.input.isPaused) session.link.resume();
 }
@@ -152,7 +152,8 @@ export class SessionMoves {
     if (unread === null) return false;
     this.context.countFor(session.ownerPort);
     for (const chunk of unread) session.input.add(chunk, chunk.length);
-    if (session.waitsFor !== "move") session.waits.set("move");
+    if (session.waitsFor === "move") session.waits.set("nothing");
+    session.waits.set("offer");
     session.setMoveOrder(null);
     const work = isForced ? packWork(session) : null;
     session.shown.publish();

@@ -33,4 +33,6 @@ export type WaitsFor =
   /** The current command is blocked on an event, and may time out. */
   | "event"
   /** The session has stopped between two requests to move to another thread. */
-  | "move";
+  | "move"
+  /** Another thread has been offered the session, and has yet to take or refuse it. */
+  | "offer";

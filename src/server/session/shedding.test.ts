@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ClientSession } from "./client-session.ts";
+import { SessionMoves } from "./moves.ts";
 import { pickShare, Shedding } from "./shedding.ts";
 
 function picked(weights: number[], share: number, pinned = -1): number[] {
@@ -25,9 +26,11 @@ function movableSession(): ClientSession {
     moveOrder: null as unknown,
     replica: null,
     progress: null,
-    link: { detach: () => [], pending: () => 0 },
+    link: { detach: () => [], pending: () => 0, giveAway: () => null },
+    state: { user: {} },
+    shown: { publish: () => {} },
     server: { clients: { moves: { isPinned: () => false } } },
-    input: { isBetweenRequests: true },
+    input: { isBetweenRequests: true, backlog: { bytes: new Uint8Array(0) } },
     output: {},
     pushes: { isEmpty: true },
     transaction: { watches: [] },
@@ -37,42 +40,46 @@ function movableSession(): ClientSession {
   return session as unknown as ClientSession;
 }
 
-test("a session that is offered while the next order times its turn is not offered again", () => {
-  const [leaving, staying] = [movableSession(), movableSession()];
-  const sessions = new Set([leaving]);
-  const offered: ClientSession[] = [];
-  const [soon, timers]: (() => void)[][] = [[], []];
-  let nowMs = 0;
-  const shedding = new Shedding({
-    clock: { monotonicMs: () => nowMs },
-    sessions: () => sessions,
-    isSerial: () => false,
-    activityChanged: () => {},
-    hasRoom: () => true,
-    offer(session) {
-      offered.push(session);
-      session.setMoveOrder(null);
-      sessions.delete(session);
-      return true;
-    },
-    after: (_, run) => timers!.push(run),
-    soon: (run) => soon!.push(run),
+for (const hasLateTurn of [false, true])
+  test(`an offered session is not chosen again for a turn ${hasLateTurn ? "after" : "before"} its offer`, () => {
+    const [leaving, staying] = [movableSession(), movableSession()];
+    Object.assign(leaving, { id: 1 });
+    const sessions = new Map([[1, leaving]]);
+    const [soon, timers]: (() => void)[][] = [[], []];
+    let [nowMs, offers] = [0, 0];
+    const context = {
+      clients: { moves: { offer: () => ++offers } },
+      controlLog: {},
+      countFor() {},
+    };
+    const moves = new SessionMoves(context as never, { sessions, after: () => {} } as never);
+    const shedding = new Shedding({
+      clock: { monotonicMs: () => nowMs },
+      sessions: () => sessions.values(),
+      isSerial: () => false,
+      activityChanged: () => {},
+      hasRoom: () => true,
+      offer: (session, to) => moves.offer(session, to, { hasRoom: true, send: () => {} }),
+      after: (_, run) => timers!.push(run),
+      soon: (run) => soon!.push(run),
+    });
+    const turn = (session: ClientSession, ms: number, run = () => {}): void => {
+      shedding.turnBegins(session);
+      nowMs += ms;
+      run();
+      shedding.turnEnded();
+    };
+    leaving.waits.set("lock");
+    shedding.shed({ to: 1, share: 1 });
+    shedding.shed({ to: 1, share: 0.3 });
+    turn(leaving, 1, () => {
+      leaving.waits.set("nothing");
+      shedding.stopToMove(leaving);
+    });
+    turn(staying, 10);
+    soon!.shift()!();
+    assert.equal(offers, 1);
+    if (hasLateTurn) turn(leaving, 1);
+    timers!.shift()!();
+    assert.equal(offers, 1);
   });
-  const turn = (session: ClientSession): void => {
-    shedding.turnBegins(session);
-    nowMs++;
-    session.waits.set("nothing");
-    if (session.moveOrder !== null) shedding.stopToMove(session);
-    shedding.turnEnded();
-  };
-  leaving.waits.set("lock");
-  shedding.shed({ to: 1, share: 1 });
-  sessions.add(staying);
-  shedding.shed({ to: 1, share: 0.5 });
-  turn(leaving);
-  turn(staying);
-  soon!.shift()!();
-  assert.deepEqual(offered, [leaving]);
-  timers!.shift()!();
-  assert.equal(offered.length, 1);
-});

@@ -170,11 +170,7 @@ export class Shedding {
     const { host } = this;
     const isStopped = session.waitsFor === "move";
     if (this.isChosen(session, nowMs) && mayStopToMove(session)) {
-      if (host.offer(session, this.order.to)) {
-        // The order that is being timed must not choose it again.
-        this.times.delete(session);
-        return true;
-      }
+      if (host.offer(session, this.order.to)) return true;
       if (isStopped ? !isLate : !host.hasRoom()) return false;
     }
     if (isStopped) {
