@@ -73,6 +73,10 @@ export class ThreadLoads {
     this.f64[at + DOZING] = Number(isDozing);
   }
 
+  postponeReport(thread: number, ms: number): void {
+    this.f64[(1 + thread) * ROW + DUE_MS]! += ms;
+  }
+
   reportSerial(thread: number, { lock, share }: SerialShare): void {
     this.f64[(1 + thread) * ROW + SERIAL_LOCK] = lock;
     this.f64[(1 + thread) * ROW + SERIAL_SHARE] = share;

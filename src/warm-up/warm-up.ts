@@ -34,6 +34,8 @@ const CREDIT_MS_MAX = 1;
 const SUSPENDED_MS = 100;
 /** V8 keeps unused hidden classes, and the closures in them, through two collections. */
 const COLLECTIONS = 3;
+/** For this long, a collection does not count as a stall, for which a thread would start. */
+const COLLECTION_MS_MAX = 2000;
 /** A collection can fill a sample of the thread's load. This rest leaves a whole one idle. */
 const REST_MS: number = 3 * SAMPLE_MS;
 
@@ -145,7 +147,11 @@ export class WarmUp {
   private collect(times: number, done: () => void): void {
     systemTimers.after(Math.max(REST_MS, SUSPENDED_MS / this.share), () => {
       if (times === 0) return done();
+      const { loads, thread } = this.context;
+      const beganMs = systemWaiting.now();
+      loads.postponeReport(thread, COLLECTION_MS_MAX);
       freeScratchStores();
+      loads.postponeReport(thread, systemWaiting.now() - beganMs - COLLECTION_MS_MAX);
       this.collect(times - 1, done);
     });
   }
