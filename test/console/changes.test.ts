@@ -144,9 +144,10 @@ describe("the console under changes", needs("chromium"), () => {
       await button(page, "Move slots…").click();
       await planMove(page, "4000-4099", to);
       await confirm();
-      // The move cannot end while its target takes no writes.
-      await ask(other, "CLIENT PAUSE 600000 WRITE");
-      await client.call("SET", keysIn(4000, 4000, 1)[0]!, "v");
+      // The source takes ten minutes for each key, so the move cannot end.
+      await ask(home, "CONFIG SET rdb-key-save-delay 600000000");
+      const tag = keysIn(4000, 4000, 1)[0]!;
+      for (let n = 0; n < 1000; n++) await client.call("SET", `{${tag}}${n}`, "v");
       await button(page, "Start").click();
       await page.getByRole("dialog").waitFor({ state: "detached" });
       await other.end("SIGKILL");
