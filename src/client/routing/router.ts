@@ -1,7 +1,7 @@
 /** Knows where a call goes, and what a failure of it means. `call.ts` has the steps of a call. */
 
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
-import { realTime, repeat, within } from "../../env/real-time.ts";
+import { later, realTime, repeat, within } from "../../env/real-time.ts";
 import { SLOTS } from "../../limits.ts";
 import { VERSION } from "../../version.ts";
 import { normalAddress } from "../addresses.ts";
@@ -115,6 +115,9 @@ export class Router implements BacklogHost {
     if (directory.deployment.hasStandbys) void directory.lookForReplicas();
     directory.lookForReturns();
     void this.#dropReplaced();
+    // Calls are waiting for a failover, so look for it twice as often.
+    if (!directory.isLone && this.peers.stalled(STALL_MS).length > 0)
+      later(STALL_MS / 4, () => void this.#dropReplaced());
   }
 
   connectionTo(address: string): Connection | null {
