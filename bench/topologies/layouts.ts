@@ -116,6 +116,8 @@ function quorum(shape: QuorumShape): Layout {
         ...having(
           n === 0 && isEmbeddedWriter ? asEmbedded(shared) : shared,
           ...["--quorum-node-id", idOf(n), "--quorum-port", portOf(n) + 1],
+          // On a saturated machine, another member could win the first election.
+          ...(scopes === 0 && n > 0 ? ["--replica-priority", 0] : []),
           ...(sync > 0 ? ["--min-sync-replicas", sync] : []),
         ),
         port: portOf(n),
