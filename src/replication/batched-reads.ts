@@ -9,7 +9,7 @@
 
 const BATCH_MS = 4;
 export const BATCH_BYTES: number = 65536;
-/** Reads are batched only above this rate, which is about 5,000 short writes a second. */
+/** By default, reads are batched only above this rate: about 5,000 short writes a second. */
 const DENSE_BYTES_PER_MS = 300;
 /** A read this large is already a batch, and more data may follow. */
 const LARGE_READ_BYTES = 16384;
@@ -30,6 +30,7 @@ type After = (ms: number, run: () => void) => void;
 export class BatchedReads {
   private readonly link: BatchedLink;
   private readonly after: After;
+  private readonly denseBytesPerMs: number;
   /** Ticks that must pass before batching may begin. */
   private heldTicks = 0;
   /** Bytes that must arrive after those ticks before batching begins. */
@@ -42,7 +43,8 @@ export class BatchedReads {
   private tickMs = 0;
   private clientReads = 0;
 
-  constructor(link: BatchedLink, after: After) {
+  constructor(link: BatchedLink, after: After, denseBytesPerMs: number = DENSE_BYTES_PER_MS) {
+    this.denseBytesPerMs = denseBytesPerMs;
     this.link = link;
     this.after = after;
   }
@@ -95,7 +97,7 @@ export class BatchedReads {
    * with each request that could see the stream.
    */
   tick(nowMs: number, clientReads: number): void {
-    const isDense = this.bytes > DENSE_BYTES_PER_MS * (nowMs - this.tickMs);
+    const isDense = this.bytes > this.denseBytesPerMs * (nowMs - this.tickMs);
     if (!isDense) this.restart();
     if (clientReads !== this.clientReads) this.interrupt();
     if (this.heldTicks > 0) this.heldTicks--;

@@ -10,6 +10,9 @@ import { isOtherHistory, NOT_ELECTED, type PrimaryEndpoint } from "../primary-en
 import { SocketDrain } from "../socket-drain.ts";
 import { type Frame, SourceLink } from "./source-link.ts";
 
+/** About 500 short writes a second, since the writes of a quorum are split among its owners. */
+const DENSE_BYTES_PER_MS = 80;
+
 export type ConnectionHost = {
   readonly name: string;
   readonly endpoint: PrimaryEndpoint;
@@ -116,7 +119,7 @@ export class SourceConnection {
       });
       // Direct calls to an embedded store are not counted as requests, which end the batching.
       if (host.mayBatch && link.readNow !== undefined && !this.parts.hosting.hasDirectCalls)
-        this.batches = new BatchedReads(this.link, this.parts.after);
+        this.batches = new BatchedReads(this.link, this.parts.after, DENSE_BYTES_PER_MS);
       return this.link;
     });
   }
