@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CompilerHold } from "./compiler-hold.ts";
 
-test("an endless reshard holds the compiler for five seconds in a minute", () => {
+/** The seconds of the first five minutes in which the compiler is held. */
+function heldSecondsFor(moveMs: number): number {
   let [nowMs, isHeld, heldSeconds] = [0, false, 0];
   const due = new Map<number, () => void>();
   const hold = new CompilerHold({
@@ -15,10 +16,14 @@ test("an endless reshard holds the compiler for five seconds in a minute", () =>
     },
     holdCompiler: (isOn) => (isHeld = isOn),
   });
-  for (; nowMs < 180_000; nowMs += 1000) {
+  for (; nowMs < 300_000; nowMs += 1000) {
     due.get(nowMs)?.();
-    hold.slotsMove();
+    if (nowMs < moveMs) hold.slotsMove();
     heldSeconds += Number(isHeld);
   }
-  assert.deepEqual([heldSeconds, isHeld], [15, false]);
+  return heldSeconds;
+}
+
+test("the compiler is held until 5 s after a move, and for at most every other minute", () => {
+  assert.deepEqual([0, 1000, 20_000, 240_000].map(heldSecondsFor), [0, 5, 24, 120]);
 });

@@ -1,12 +1,13 @@
 /**
- * Holds TurboFan back while slots begin to move. Its jobs would take as much CPU as a short move
- * itself, and their code would come too late. A long move gets that code after the hold.
+ * Holds TurboFan back while slots move. Its jobs would take as much CPU as a short move itself,
+ * and their code would come too late. A long reshard gets that code after its first minute.
  */
 import type { Clock, Timers } from "../env/env.ts";
 
-const HOLD_MS = 5000;
-/** A hold begins at most this often, since it also delays the code for the clients' commands. */
-const EVERY_MS = 60_000;
+/** A hold ends this long after the last step of a move. */
+const GAP_MS = 5000;
+/** The longest hold, and the least time between two: one also delays the code for clients. */
+const LIMIT_MS = 60_000;
 
 export type HoldParts = {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -17,7 +18,9 @@ export type HoldParts = {
 
 export class CompilerHold {
   private readonly parts: HoldParts;
-  private beganMs: number = Number.NEGATIVE_INFINITY;
+  private movedMs = 0;
+  /** Infinite during a hold. */
+  private nextHoldMs: number = Number.NEGATIVE_INFINITY;
 
   constructor(parts: HoldParts) {
     this.parts = parts;
@@ -25,9 +28,20 @@ export class CompilerHold {
 
   slotsMove(): void {
     const { clock, holdCompiler, timers } = this.parts;
-    if (holdCompiler === undefined || clock.monotonicMs() - this.beganMs < EVERY_MS) return;
-    this.beganMs = clock.monotonicMs();
+    const beganMs = clock.monotonicMs();
+    this.movedMs = beganMs;
+    if (holdCompiler === undefined || beganMs < this.nextHoldMs) return;
+    this.nextHoldMs = Number.POSITIVE_INFINITY;
     holdCompiler(true);
-    timers.after(HOLD_MS, () => holdCompiler(false));
+    const check = (): void => {
+      const nowMs = clock.monotonicMs();
+      const leftMs = Math.min(this.movedMs + GAP_MS, beganMs + LIMIT_MS) - nowMs;
+      if (leftMs > 0) timers.after(leftMs, check);
+      else {
+        this.nextHoldMs = nowMs + LIMIT_MS;
+        holdCompiler(false);
+      }
+    };
+    check();
   }
 }
