@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { CompilerHold } from "./compiler-hold.ts";
 
-/** The seconds of the first five minutes in which the compiler is held. */
-function heldSecondsFor(moveMs: number): number {
-  let [nowMs, isHeld, heldSeconds] = [0, false, 0];
+/** For how long the compiler is held in five minutes, if a move begins every 100 ms at first. */
+function heldMsFor(moveMs: number): number {
+  let [nowMs, isHeld, heldMs] = [0, false, 0];
   const due = new Map<number, () => void>();
   const hold = new CompilerHold({
     clock: { monotonicMs: () => nowMs },
@@ -16,14 +16,14 @@ function heldSecondsFor(moveMs: number): number {
     },
     holdCompiler: (isOn) => (isHeld = isOn),
   });
-  for (; nowMs < 300_000; nowMs += 1000) {
+  for (; nowMs < 300_000; nowMs += 100) {
     due.get(nowMs)?.();
-    if (nowMs < moveMs) hold.slotsMove();
-    heldSeconds += Number(isHeld);
+    if (nowMs < moveMs) hold.moveBegins();
+    heldMs += isHeld ? 100 : 0;
   }
-  return heldSeconds;
+  return heldMs;
 }
 
-test("the compiler is held until 5 s after a move, and for at most every other minute", () => {
-  assert.deepEqual([0, 1000, 20_000, 240_000].map(heldSecondsFor), [0, 5, 24, 120]);
+test("the compiler is held until 400 ms after a move began, and for at most every other minute", () => {
+  assert.deepEqual([0, 100, 20_000, 240_000].map(heldMsFor), [0, 400, 20_300, 120_000]);
 });

@@ -1,12 +1,12 @@
 /**
- * Holds TurboFan back while slots move. Its jobs would take as much CPU as a short move itself,
- * and their code would come too late. A long reshard gets that code after its first minute.
+ * Holds TurboFan back while small slots move. Its jobs would take as much CPU as such a move itself,
+ * and their code would come too late. A large value needs that code, and so ends the hold.
  */
 import type { Clock, Timers } from "../env/env.ts";
 
-/** A hold ends this long after the last step of a move. */
-const GAP_MS = 5000;
-/** The longest hold, and the least time between two: one also delays the code for clients. */
+/** A hold ends this long after the last move began. */
+const GAP_MS = 400;
+/** A long reshard is held for every other minute, since a hold also delays the code for clients. */
 const LIMIT_MS = 60_000;
 
 export type HoldParts = {
@@ -26,7 +26,7 @@ export class CompilerHold {
     this.parts = parts;
   }
 
-  slotsMove(): void {
+  moveBegins(): void {
     const { clock, holdCompiler, timers } = this.parts;
     const beganMs = clock.monotonicMs();
     this.movedMs = beganMs;
@@ -38,7 +38,7 @@ export class CompilerHold {
       const leftMs = Math.min(this.movedMs + GAP_MS, beganMs + LIMIT_MS) - nowMs;
       if (leftMs > 0) timers.after(leftMs, check);
       else {
-        this.nextHoldMs = nowMs + LIMIT_MS;
+        this.nextHoldMs = nowMs < beganMs + LIMIT_MS ? nowMs : nowMs + LIMIT_MS;
         holdCompiler(false);
       }
     };
