@@ -194,6 +194,14 @@ for (const order of ["RESET", "REPLICATE NO ONE"]) {
   });
 }
 
+test("CLUSTER REPLICATE NO ONE does not make a primary stop for a save", () => {
+  const { first, served } = cluster({ save: "3600 1" });
+  const saves = figure(first, "rdb_saves");
+  assert.equal(first.ask("CLUSTER", "REPLICATE", "NO", "ONE"), "OK");
+  assert.equal(figure(first, "rdb_saves"), saves);
+  served();
+});
+
 test("quorum: files that lack a full sync do not rank like files that have it", () => {
   const stage = new Stage("takeover");
   const servers = [1, 2, 3].map(
