@@ -1,6 +1,6 @@
 /**
- * Holds TurboFan back while small slots move. Its jobs would take as much CPU as such a move itself,
- * and their code would come too late. A large value needs that code, and so ends the hold.
+ * Holds TurboFan back while small slots move. Its jobs would take as much CPU as such a move
+ * itself, and their code would come too late. A large value needs that code, and so ends the hold.
  */
 import type { Clock, Timers } from "../env/env.ts";
 
