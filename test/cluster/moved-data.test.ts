@@ -1,10 +1,13 @@
 /**
- * Each way of moving slots leaves the source's data on the destination, on its replica, and in its
- * AOF, which Redis loads too. The data has Redis's types; `test/values` has the others.
+ * Each way of moving data under writes ends with the data of a Redis that has had the same writes.
+ * So do the destination's replica and its AOF, which Redis loads too. The data has Redis's types;
+ * `test/values` has the others.
  */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { ClusterClient } from "../../src/entries/client.ts";
 import { tagOf } from "../../src/topology/slot-tags.ts";
+import { startTrio, untilEqual } from "../quorum/members.ts";
 import { figure, say, until } from "../replication/support.ts";
 import { needs } from "../support/environment.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
@@ -39,10 +42,10 @@ const ELEMENTS: Readonly<Record<string, (n: number, random: Random) => Argument[
   XADD: (n, random) => [`${n + 1}-1`, "field", wordOf(random)],
 };
 
-function writesOf(random: Random): Argument[][] {
+function writesOf(random: Random, prefix: string): Argument[][] {
   const writes: Argument[][] = [];
   const add = (name: string, calls: Argument[][]): string => {
-    const key = `{${tagOf(random.pick(MOVED))}}${writes.length}`;
+    const key = `${prefix}{${tagOf(random.pick(MOVED))}}${writes.length}`;
     for (const words of calls) writes.push([name, key, ...words]);
     if (random.chance(0.3)) writes.push(["PEXPIRE", key, HOUR_MS]);
     return key;
@@ -93,6 +96,43 @@ async function owned(t: TestContext, starting: Promise<Server>): Promise<Server>
   return server;
 }
 
+/** Loads the data, and changes it until the move has ended. Returns the digest of a Redis. */
+async function underWrites(
+  t: TestContext,
+  source: Server,
+  prefix: string,
+  move: () => Promise<unknown>,
+): Promise<string> {
+  const random = new Random(seed);
+  const writes = writesOf(random, prefix);
+  const model = await (await owned(t, startReference({ "enable-debug-command": "yes" }))).connect();
+  for (const to of [await source.connect(), model])
+    await Promise.all(writes.map((words) => must(to, ...words)));
+  const large = writes.filter((words) => words.length > 100 && String(words[0]) in ELEMENTS);
+  const client = await ClusterClient.connect("127.0.0.1", source.port, { timeoutMs: 60_000 });
+  t.after(() => client.close());
+  const change = async (n: number): Promise<void> => {
+    const [name, key] = random.pick(
+      random.chance(0.5) ? large : writes.slice(0, STRINGS),
+    ) as string[];
+    const element = ELEMENTS[name!]?.(n, random);
+    const words = element
+      ? [name!, key!, ...element]
+      : random.pick([
+          ["DEL", key!],
+          ["SET", key!, n],
+        ]);
+    await client.callAny(...(words as [string, ...string[]]));
+    await must(model, ...words);
+  };
+  let isMoving = true;
+  const writing = (async () => {
+    for (let n = 0; isMoving; n++) await change(n);
+  })();
+  await Promise.all([writing, move().finally(() => (isMoving = false))]);
+  return digestOf(model);
+}
+
 for (const [way, move] of Object.entries(WAYS)) {
   test(`slots that move ${way} arrive whole, ${seedText(seed)}`, needs("redis-8"), async (t) => {
     const logged = { dir: temporaryFolder(), appendonly: "yes", "enable-debug-command": "yes" };
@@ -105,10 +145,7 @@ for (const [way, move] of Object.entries(WAYS)) {
     await joinCluster(nodes, ["0 16382", "16383 16383", ""]);
     await replicate(replica, destination, nodes);
     const [from, to] = [await source.connect(), await destination.connect()];
-    await Promise.all(writesOf(new Random(seed)).map((words) => must(from, ...words)));
-    const digest = await digestOf(from);
-
-    await move(source, destination);
+    const digest = await underWrites(t, source, "", () => move(source, destination));
     await until("the source is empty", async () => (await say(from, "DBSIZE")) === ":0");
     await until("the keys count", async () => (await say(to, "DBSIZE")) !== ":0");
     assert.equal(await digestOf(to), digest, "the destination");
@@ -129,3 +166,17 @@ for (const [way, move] of Object.entries(WAYS)) {
     t.after(() => removeFolder(logged.dir));
   });
 }
+
+test(`a scope that moves arrives whole, ${seedText(seed)}`, needs("redis-8"), async (t) => {
+  const members = await startTrio(t, { scopes: "s:=a|b", "scope-follow": "a", appendonly: "yes" });
+  const [a, b, c] = members;
+  // Without a copy of its own, the target gets one during the move.
+  await c.server.end("SIGTERM");
+  c.options = { ...c.options, "scope-follow": "b", "replica-priority": 0 };
+  await c.start();
+  await a.untilSays("DEL s:0", ":0");
+  const move = () => a.untilSays("MOVE-SCOPE s: FROM a TO c", "+OK");
+  const digest = await underWrites(t, a.server, "s:", move);
+  assert.equal(await digestOf(c.client), digest, "the target");
+  await untilEqual([b, c]);
+});
