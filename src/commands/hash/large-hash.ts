@@ -28,7 +28,14 @@ import {
   valueWord,
 } from "../../keyspace/values/large-value.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
-import { type Entry, EntryText, entryEnd, entryInteger } from "../../structures/entry.ts";
+import {
+  type Entry,
+  EntryText,
+  entryBytes,
+  entryEnd,
+  entryInteger,
+  writeEntry,
+} from "../../structures/entry.ts";
 import { FIELD, HASH_PACK_TIMED } from "../../structures/record.ts";
 import { NO_EXPIRY } from "../../structures/segment.ts";
 import { eachRecord } from "../../structures/table-walks.ts";
@@ -65,6 +72,36 @@ export function addLarge(db: Database, args: Args, p: number, value: Entry, ms: 
   noteTime(db.store, head, ms);
   db.writer.settle(slot, head, before);
   if (hasDelta(heap, head)) db.store.kept.deltas.addedElement(head, field);
+  return true;
+}
+
+/**
+ * Like `addLarge` without an expiry, for the value in argument `i`, of up to 64 KiB. A hash that
+ * arrives from another node is built by this alone, so V8 has little to compile meanwhile.
+ */
+export function addLargeArgument(db: Database, args: Args, p: number, i: number): boolean {
+  const { elements, heap, kept } = db.store;
+  const source = args.source(i);
+  const start = args.start[i]!;
+  const end = args.end[i]!;
+  const slot = args.slot[KEY]!;
+  const head = db.blockOf(p);
+  const before = heap.balance;
+  const shard = db.store.shardOf(slot);
+  const field = addElement(db.store, shard, head, FIELD, entryBytes(source, start, end));
+  if (field === 0) return false;
+  const at = elements.valueAt(field);
+  writeEntry(
+    elements.bytesOf(field),
+    elements.viewOf(field),
+    at,
+    source,
+    args.viewOf(i),
+    start,
+    end,
+  );
+  db.writer.settle(slot, head, before);
+  if (hasDelta(heap, head)) kept.deltas.addedElement(head, field);
   return true;
 }
 

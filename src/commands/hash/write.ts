@@ -3,12 +3,14 @@ import type { Args } from "../../base/args.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { BATCHED_MIN, ElementBatch } from "../../keyspace/values/element-batch.ts";
 import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thresholds.ts";
+import { BIG_STRING_BYTES } from "../../limits.ts";
 import { OOM, wrongArity } from "../../protocol/errors.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import { block, key, multiple, str } from "../core/grammar.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { nameField, nameFields, propagateFields } from "./changes.ts";
 import { liveField, met } from "./field-expiry.ts";
+import { addLargeArgument } from "./large-hash.ts";
 import { hashToWrite, NO_HASH } from "./lookup.ts";
 import { createFromArguments, KEY, NOT_PACKED } from "./packed-hash.ts";
 import { findArgument, hashLength, isLargeHash, removeField, setArgument } from "./value.ts";
@@ -45,7 +47,9 @@ function setFields(db: Database, args: Args, reply: Reply): number {
   let field = 0;
   for (let i = made === NOT_PACKED ? 2 : args.count; i < args.count; i += 2) {
     field = isBatched ? batch.findNext(db, p, args) : findArgument(db, args, p, i, field);
-    const q = setArgument(db, args, p, field, i + 1, 0);
+    const isPlain = isBatched && field === 0 && args.length(i + 1) <= BIG_STRING_BYTES;
+    if (isPlain && addLargeArgument(db, args, p, i + 1)) continue;
+    const q = isPlain ? 0 : setArgument(db, args, p, field, i + 1, 0);
     if (q === 0) {
       if (i > 2) {
         propagateFields(db, args, 2, i);
