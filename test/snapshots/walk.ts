@@ -1,10 +1,12 @@
 /** Lets a snapshot take only the steps that a test grants. Otherwise its shards seem to be busy. */
 import { Snapshot, type StringSink } from "../../src/journal/snapshot/snapshot.ts";
 import { writeKey, writeSelect } from "../../src/rdb/file.ts";
-import { RdbWriter } from "../../src/rdb/writer.ts";
+import { type ElementSink, RdbWriter } from "../../src/rdb/writer.ts";
 
 /** The names of the large values. They are too short to be compressed. */
 const NAMES = /\{[ab]\}[a-z]+\d/g;
+
+const taken = new RdbWriter();
 
 /** A sink that also writes the strings which it takes to `to`. */
 function recording(sink: StringSink, to: RdbWriter): StringSink {
@@ -15,6 +17,17 @@ function recording(sink: StringSink, to: RdbWriter): StringSink {
       writeSelect(to, database);
       writeKey(to, expiryMs, 0, key.source, key.start, key.end);
       to.string(key.source, key.end, end);
+      return true;
+    },
+  };
+}
+
+/** Likewise for elements. */
+function recordingElements(sink: ElementSink, to: RdbWriter): ElementSink {
+  return {
+    takeElement(name, value) {
+      if (!sink.takeElement(name, value)) return false;
+      for (const word of [name, value]) if (word) to.string(word.source, word.start, word.end);
       return true;
     },
   };
@@ -49,9 +62,15 @@ export class Walk {
       const start = to.length;
       const { strings } = this;
       this.strings = strings && recording(strings, walk.strings);
+      const { elements } = to;
+      taken.clear();
+      to.elements = elements && recordingElements(elements, taken);
       const hasStepped = step.call(this, to);
       this.strings = strings;
-      const written = Buffer.from(to.bytes.subarray(start, to.length));
+      to.elements = elements;
+      // Elements are taken only while nothing is written, so they come first.
+      const parts = [taken.bytes.subarray(0, taken.length), to.bytes.subarray(start, to.length)];
+      const written = Buffer.concat(parts);
       walk.outputs
         .set(this, walk.outputs.get(this) ?? [])
         .get(this)!

@@ -7,6 +7,7 @@
  *
  * A set loads as a listpack and gets its final encoding at the end, unless it outgrows that first.
  */
+import { scratchViewedRange } from "../../base/byte-range.ts";
 import { int64 } from "../../base/int64.ts";
 import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
 import { saveTableStep } from "../../keyspace/snapshot/save-table.ts";
@@ -84,15 +85,13 @@ export function saveSet(
   return saveTableStep(db, root, to, from, (element) => saveMember(db, element, 0, to));
 }
 
+const savedName = scratchViewedRange();
+
 /** See `ValueAsRdb.saveElement`. */
 export function saveMember(db: Database, element: number, _form: number, to: RdbWriter): void {
-  const { elements } = db.store;
-  to.string(
-    elements.bytesOf(element),
-    elements.nameAt(element),
-    elements.valueAt(element),
-    elements.viewOf(element),
-  );
+  db.store.elements.readName(element, savedName);
+  if (!to.offer(savedName, null))
+    to.string(savedName.source, savedName.start, savedName.end, savedName.view);
 }
 
 /** See `ValueAsRdb.load`. */

@@ -11,7 +11,7 @@ import { encodeIndexes } from "../../search/definitions/index-catalog.ts";
 import type { StreamClient } from "../../server/session/stream-client.ts";
 import { UNSENT_MOST } from "../file-transfer.ts";
 import type { Downstream } from "../progress.ts";
-import { Feed, type FeedSource, FRAME_BYTES } from "./feed.ts";
+import { Feed, type FeedSource } from "./feed.ts";
 import {
   choiceOf,
   type Filter,
@@ -24,6 +24,9 @@ import { type Place, Sieve, slotSelection } from "./sieve.ts";
 
 /** A writer that has grown beyond this is not kept for the next frame. */
 const REUSED_BYTES_MAX = 1 << 20;
+/** With smaller parts or shorter turns, passing them on would cost as much as their keys. */
+const PART_BYTES = 1 << 16;
+const TURN_MS_MIN = 0.5;
 
 export class CopyFeed extends Feed implements Downstream {
   private readonly filter: Filter;
@@ -84,6 +87,7 @@ export class CopyFeed extends Feed implements Downstream {
     const writer = new RdbWriter();
     writer.isCompressing = false;
     const rebuilder = new Rebuilder(undefined, parts.context.store.budget);
+    writer.elements = rebuilder;
     rebuilder.joinsStrings = filter.kind === "slots";
     const flush = (done: Done): void => this.sendKeys(writer, rebuilder, 0, done);
     const end: Done = (error) => {
@@ -108,7 +112,8 @@ export class CopyFeed extends Feed implements Downstream {
       isWanted,
       writer,
       strings: rebuilder,
-      pieceBytes: FRAME_BYTES,
+      pieceBytes: PART_BYTES,
+      turnMsMin: TURN_MS_MIN,
       begun,
       flush,
       done,
@@ -149,7 +154,7 @@ export class CopyFeed extends Feed implements Downstream {
       return;
     }
     const { commands } = rebuilder;
-    const end = rebuilder.hasMore ? start : Math.min(writer.length, start + 2 * FRAME_BYTES);
+    const end = rebuilder.hasMore ? start : Math.min(writer.length, start + 2 * PART_BYTES);
     rebuilder.push(writer.bytes.subarray(start, end));
     this.send(
       `+PART ${commands.length} ${rebuilder.keys}`,
