@@ -136,7 +136,10 @@ test("a replica drops the keys of a slot that its primary died giving away", () 
   const { dest, source, sourceReplica, stage, writer } = cluster();
   source.ask("SET", KEY, 1);
   importSlot(dest);
+  // The state lasts as long as one sync.
+  dest.disk.state = "slow";
   untilState(stage, dest, "takeover");
+  dest.disk.state = "sound";
   source.kill();
   stage.time.run(3000);
   assert.equal(writer(KEY), dest);

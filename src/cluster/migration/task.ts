@@ -2,7 +2,8 @@
  * A move of whole slots between two primaries. The destination leads it by CLUSTER SYNCSLOTS:
  *
  *   BEGIN    the source notes the task and says the keys' size; the destination follows them
- *   OFFSET   the source says where its log ends; repeated until the destination is close behind
+ *   OFFSET   the source, which has saved the task, says where its log ends; repeated until the
+ *            destination is close behind
  *   HOLD     the source stops serving the slots and says its last offset. Once it is there, the
  *            destination claims them on the bus under a new epoch, and the source drops its keys
  *   ALIVE    both ends learn that the other is still working
