@@ -143,7 +143,8 @@ export class Operations {
       const from = slots.importing.get(slot)!;
       this.#view.imported.set(slot, { from, shardId: from.shardId, atMs: this.#view.nowMs });
       slots.setImporting(slot, null);
-      this.#role.claim(!this.#isNewest());
+      if (this.#isNewest()) this.#role.claimImported();
+      else this.#role.claim(true);
     } else if (wasOwn && myself.slotCount === 0 && settings.allowReplicaMigration) {
       this.#role.follow(node);
     }

@@ -81,6 +81,22 @@ export class Role {
     });
   }
 
+  /**
+   * Like `claim` under the same epoch, but other shards are told after the operator. The replicas
+   * cannot wait: they would drop the keys of a slot that is neither importing nor claimed.
+   */
+  claimImported(): void {
+    const { host, myself, nodes } = this.#view;
+    const tellOthers = (): void =>
+      this.#announce(nodes.all.filter((node) => node.primary !== myself));
+    this.#view.changed();
+    this.#file.persistClaim(() => {
+      this.#announce(myself.replicas);
+      if (host.whenRerouted === undefined) tellOthers();
+      else host.whenRerouted(tellOthers);
+    });
+  }
+
   /** Takes an epoch beyond that of any elected replica. None had a majority at `sinceMs`. */
   outbidReplicas(sinceMs: number): void {
     assert(this.#view.myself.isVoter, "a node without slots outbids replicas");
@@ -133,10 +149,10 @@ export class Role {
     });
   }
 
-  #announce(): void {
+  #announce(to?: readonly ClusterNode[]): void {
     if (this.#file.unsavedClaims > 0) return;
     this.#busSender.refresh();
-    this.#busSender.announce();
+    this.#busSender.announce(to);
   }
 
   /** A replica becomes an empty primary of a shard of its own, and stays in the cluster. */

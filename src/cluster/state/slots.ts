@@ -18,8 +18,11 @@ export class SlotTable {
   /** Slots that have changed since `takeChanged`; a slot may be listed twice. */
   #changed: number[] = [];
   readonly #owners: (ClusterNode | null)[] = new Array(SLOTS).fill(null);
-  /** 1 where a slot's owner differs from the previous slot's, and after the last slot. */
-  readonly #borders = new Uint8Array(SLOTS + 1).fill(1, SLOTS);
+  /**
+   * 1 where a slot's owner differs from the previous slot's, and after the last slot. A Buffer's
+   * `indexOf` is `memchr`, and much faster than a plain array's.
+   */
+  readonly #borders = Buffer.alloc(SLOTS + 1).fill(1, SLOTS);
   /** Slots that their owner has stopped claiming. It keeps them until another node claims them. */
   readonly #abandoned = new Set<number>();
 
