@@ -10,7 +10,10 @@ import type { SimServer } from "../nodes/server.ts";
 import { FIXTURES, type Fixture } from "./states.ts";
 
 /** MIGRATE needs another server. Only servers send the others. */
-const LEFT_OUT: readonly string[] = ["migrate", "trimslots", "restore-asking", "ft._restore"];
+const LEFT_OUT: readonly string[] = [
+  ...["migrate", "trimslots", "ft._restore"],
+  ...["restore-asking", "restore-pieces", "restore-strings"],
+];
 
 export const WRITES: readonly Command[] = serverCommands().list.filter(
   ({ flagBits, name, spec }) =>

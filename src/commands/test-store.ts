@@ -78,6 +78,7 @@ export class TestStore {
   readonly store: Store;
   readonly clock: TestClock;
   readonly commands: CommandTable;
+  readonly #session: Session;
   readonly reply: Reply = new Reply();
   readonly args: Args = new Args();
   /** "event key", of every change since it was last emptied. */
@@ -127,6 +128,7 @@ export class TestStore {
     };
     this.commands = tables.get(options.commands) ?? new CommandTable(options.commands);
     tables.set(options.commands, this.commands);
+    this.#session = { ...NO_SESSION, server: { ...NO_SESSION.server, commands: this.commands } };
     this.db = this.store.databases[0]!;
   }
 
@@ -208,7 +210,7 @@ export class TestStore {
     }
     if (lockAll) for (let shard = 0; shard < store.shards; shard++) store.shardTimes.enter(shard);
     if (command.locks === LOCKS_EACH && command.each !== null) {
-      const state = command.each.begin(db, args, NO_SESSION);
+      const state = command.each.begin(db, args, this.#session);
       const first = command.each.firstShard?.(db, state) ?? 0;
       for (let shard = first; shard < store.shards; shard++) {
         let after: AfterPart = "again";
@@ -221,7 +223,7 @@ export class TestStore {
         const { at, count } = this.#keys;
         for (let k = 0; k < count; k++) store.kept.keep(db.index, args, at[k]!);
       }
-      command.runData(db, args, reply, NO_SESSION);
+      command.runData(db, args, reply, this.#session);
       store.effects?.commit(command.id, db.index, -1, args);
     }
   }

@@ -15,7 +15,7 @@ const DOLLAR = 36;
 const ZERO = 48;
 /** Requests with more arguments go to the slow-path parser, unless the caller allows more. */
 export const FAST_ARGS_MAX = 64;
-/** What a caller may allow: three digits. */
+/** What a replay allows. A caller may allow up to six digits. */
 export const SCANNED_ARGS_MAX = 999;
 
 /**
@@ -28,6 +28,7 @@ export function scan(
   end: number,
   args: Args,
   argsMax: number = FAST_ARGS_MAX,
+  lengthMax = 65536,
 ): number {
   // "*1\r\n$1\r\nx\r\n" is the shortest request that can be complete.
   let at = start;
@@ -60,7 +61,7 @@ export function scan(
       if (byte === CR) break;
       if (byte < ZERO || byte > 57) return ODD;
       length = length * 10 + byte - ZERO;
-      if (length > 65536) return ODD;
+      if (length > lengthMax) return ODD;
       at++;
     }
     if (buffer[at + 1] !== LF) return ODD;

@@ -28,6 +28,7 @@ import {
   ROUTE_ASKING,
   ROUTE_CHANNEL,
   ROUTE_FINISHING,
+  ROUTE_IMPORT,
   ROUTE_MIGRATE,
   ROUTE_WRITES,
 } from "./route-bits.ts";
@@ -57,6 +58,7 @@ export type ClusterRow = {
   /** Index of the primary that it replicates; -1 for a primary. */
   readonly primary: number;
   readonly hasFailed: boolean;
+  readonly isZeroHop?: boolean;
   /** Bytes of the replication stream that it had when this was said. */
   readonly offset: number;
 };
@@ -267,6 +269,12 @@ export class ClusterMap implements Router {
     return isPrimary && isElsewhere && this.#byIndex.get(rowNode(row))?.id === id;
   }
 
+  /** The node to which this one is migrating the slot, if any. */
+  targetOf(slot: number): ClusterRow | undefined {
+    const row = this.slots[slot]!;
+    return rowState(row) === SLOT_MIGRATING ? this.#byIndex.get(rowTarget(row)) : undefined;
+  }
+
   /** For a write that was admitted long ago: the slot is still here, and not being handed over. */
   takesWrites(slot: number): boolean {
     const isImporting = rowState(this.slots[slot]!) === SLOT_IMPORTING;
@@ -297,7 +305,8 @@ export class ClusterMap implements Router {
   ): string | null {
     if (missing === 0 || (routing & (ROUTE_MIGRATE | ROUTE_CHANNEL)) !== 0) return null;
     const row = this.slots[slot]!;
-    if (rowState(row) === SLOT_IMPORTING) return here + missing > 1 ? TRYAGAIN : null;
+    if (rowState(row) === SLOT_IMPORTING)
+      return here + missing > 1 && (routing & ROUTE_IMPORT) === 0 ? TRYAGAIN : null;
     return here > 0 ? TRYAGAIN : this.#lead(viewer, ask, slot, rowTarget(row));
   }
 

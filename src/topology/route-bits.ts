@@ -10,3 +10,5 @@ export const ROUTE_MIGRATE = 8;
 export const ROUTE_FINISHING = 16;
 /** In a cluster, the other keys may be in any slot: see `routesByFirstKey` of a command. */
 export const ROUTE_FIRST_KEY = 32;
+/** It brings keys of an importing slot, so those may be missing. */
+export const ROUTE_IMPORT = 64;

@@ -18,7 +18,7 @@ const CALLS = 3000;
 const DB = 3;
 const DATA = /^@(?:array|bitmap|geo|hash|hyperloglog|keyspace|list|set|sortedset|stream|string)$/;
 /** Redis does not mark these, but they are internal, connect elsewhere, or read the clock. */
-const LEFT_OUT = /^(?:pfdebug|pfselftest|migrate|restore-asking|trimslots|sflush|xidmprecord)$/;
+const LEFT_OUT = /^(?:pfdebug|pfselftest|migrate|restore-\w+|trimslots|sflush|xidmprecord)$/;
 const CLOCKED = /^(?:h?p?expiretime|h?p?ttl|gcra.*)$/;
 /** They are marked for their generated IDs or their blocking forms, which are not used here. */
 const KEPT = /^(?:xadd|xread|xreadgroup|xtrim)$/;

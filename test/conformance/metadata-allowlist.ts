@@ -69,6 +69,8 @@ const OUR_COMMANDS: readonly string[] = [
   "nodeauth",
   "quorum",
   "repl",
+  "restore-pieces",
+  "restore-strings",
   "scope",
   "sentinel",
 ];

@@ -150,6 +150,15 @@ const CASES: Cases = {
     one(`RESTORE a 1000 ${DUMPED} REPLACE ABSTTL`, "del"),
   ],
   "restore-asking": [one(`RESTORE-ASKING n 0 ${DUMPED}`, "restore", "n")],
+  "restore-pieces": [
+    one("RESTORE-PIECES a *3\r\n$7\r\nPEXPIRE\r\n$1\r\na\r\n$4\r\n9000\r\n", "expire"),
+    nothing("RESTORE-PIECES a *2\r\n$3\r\nDEL\r\n$1\r\na\r\n"),
+  ],
+  "restore-strings": [
+    one("RESTORE-STRINGS NX n 0 1 a 0 2 m 0 3", "restore", "n"),
+    one("RESTORE-STRINGS REPLACE a 9000 2", "restore"),
+    nothing("RESTORE-STRINGS NX n 0 1 m -1 2"),
+  ],
   flushdb: [{ call: "FLUSHDB", events: [], dirty: 3 }],
   flushall: [{ call: "FLUSHALL", events: [], dirty: 4 }],
   swapdb: [{ call: "SWAPDB 0 1", events: [], dirty: 1 }],

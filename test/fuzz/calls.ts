@@ -10,7 +10,7 @@ import type { Random } from "../support/random.ts";
 
 const GROUPS = /^(?:string|bitmap|hash|list|set|sorted-set|stream|geo|hyperloglog|generic)$/;
 /** They reach beyond the server. */
-const LEFT_OUT = /^(?:migrate|wait|waitaof|pfselftest|restore-asking)$/;
+const LEFT_OUT = /^(?:migrate|wait|waitaof|pfselftest|restore-\w+)$/;
 
 export const DATA_COMMANDS: readonly Command[] = new CommandTable(COMMANDS).list.filter(
   ({ name, spec }) => GROUPS.test(spec.group) && spec.locks !== "container" && !LEFT_OUT.test(name),

@@ -15,6 +15,8 @@ const BY_HAND = [
   "TRIMSLOTS RANGES 1 0 0",
   "MIGRATE 127.0.0.1 0 k 0 10",
   "RESTORE-ASKING k 0 payload",
+  "RESTORE-PIECES k commands",
+  "RESTORE-STRINGS NX k 0 value",
   "FUNCTION LOAD code",
   "FUNCTION DELETE library",
   "FUNCTION FLUSH",

@@ -14,6 +14,7 @@ import {
   ROUTE_ASKING,
   ROUTE_CHANNEL,
   ROUTE_FIRST_KEY,
+  ROUTE_IMPORT,
   ROUTE_MIGRATE,
   ROUTE_WRITES,
 } from "../../topology/route-bits.ts";
@@ -142,6 +143,7 @@ export class Command implements KeyWrite {
       (spec.flags.includes("asking") ? ROUTE_ASKING : 0) |
       (spec.flags.includes("pubsub") ? ROUTE_CHANNEL : 0) |
       (spec.routesByFirstKey ? ROUTE_FIRST_KEY : 0) |
+      (this.traits.imports ? ROUTE_IMPORT : 0) |
       (this.traits.migrates ? ROUTE_MIGRATE : 0);
     this.categoryBits = categoryBitsOf(
       spec.locks === "container" ? null : spec.group,

@@ -32,6 +32,8 @@ export type Traits = {
   readonly scriptAt: number;
   /** It sends its keys to another node. */
   readonly migrates: boolean;
+  /** It brings several keys from another node. */
+  readonly imports: boolean;
   /** Only replicas, migrations and other nodes send it, so `target` does not apply. */
   readonly isBetweenNodes: boolean;
   /** For a protected command: the directive that enables it. */
@@ -55,6 +57,7 @@ export const NO_TRAITS: Traits = {
   usesScriptCache: false,
   scriptAt: 0,
   migrates: false,
+  imports: false,
   isBetweenNodes: false,
   enabledBy: "enable-debug-command",
 };

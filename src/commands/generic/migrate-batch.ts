@@ -3,9 +3,10 @@
 import type { Args } from "../../base/args.ts";
 import { tryClaim } from "../../base/working-memory.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { freeKey, holdKey } from "../../keyspace/watch/migrating-keys.ts";
+import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/watch/migrating-keys.ts";
 import { RequestText } from "../../protocol/request-text.ts";
 import type { Server } from "../core/session.ts";
+import { found, isString, readString } from "../string/value.ts";
 import { lendPayload } from "./dump.ts";
 import { goesInPieces } from "./migrate-pieces.ts";
 
@@ -13,9 +14,19 @@ import { goesInPieces } from "./migrate-pieces.ts";
 const PART_BYTES = 1 << 15;
 /** More than a command takes beside its key and payload. */
 const FRAMING_BYTES = 256;
+/** The limits of a RESTORE-STRINGS, beside PART_BYTES: its keys, and each key with its value. */
+const JOINED_KEYS_MAX = 256;
+const SHORT_BYTES_MAX = 1024;
 
 /** A held key's index in `Batch.keys`, and the version that is sent. */
 export type Held = { readonly i: number; readonly version: number };
+
+/** What one reply is about: the key of a RESTORE, or the keys of a RESTORE-STRINGS. */
+export type Sent = Held | Held[];
+
+/** Both are empty between two calls into a batch. */
+const strings = new RequestText();
+const text = new RequestText();
 
 export class Batch {
   readonly db: Database;
@@ -25,9 +36,10 @@ export class Batch {
   private readonly cluster: Server["cluster"];
   private readonly isCopy: boolean;
   /** The other keys. Their commands are in `parts`, followed by `text`. */
-  private readonly whole: Held[] = [];
+  private readonly whole: Sent[] = [];
   private readonly parts: Uint8Array[] = [];
-  private readonly text: RequestText = new RequestText();
+  /** The keys whose words are in `strings`. */
+  private joined: Held[] = [];
 
   constructor(db: Database, keys: Args, cluster: Server["cluster"], isCopy: boolean) {
     this.db = db;
@@ -40,52 +52,119 @@ export class Batch {
     return this.whole.length === 0 && this.inPieces.length === 0;
   }
 
-  /** Holds key `i`, whose record is `p`, to be sent whole or in pieces. False if out of memory. */
-  add(i: number, p: number, isReplacing: boolean): boolean {
+  /** Holds the keys that exist. If memory runs out, it releases them and returns false. */
+  fill(isReplacing: boolean, joinsStrings: boolean): boolean {
+    let hasRoom = false;
+    try {
+      hasRoom = this.holdAll(isReplacing, joinsStrings);
+    } finally {
+      this.cut();
+      if (!hasRoom) this.release();
+    }
+    return hasRoom;
+  }
+
+  private holdAll(isReplacing: boolean, joinsStrings: boolean): boolean {
+    const { db, keys } = this;
+    for (let i = 0; i < keys.count; i++) {
+      const p = db.findRead(keys, i);
+      // Other MIGRATEs have released these keys, so a key that is still migrating is a duplicate.
+      if (p === 0 || isKeyMigrating(db, keys, i)) continue;
+      const isJoined =
+        joinsStrings && isString(db, p) && keys.length(i) + db.valueLength(p) <= SHORT_BYTES_MAX;
+      if (!(isJoined ? this.join(i, p) : this.hold(i, p, isReplacing))) return false;
+      const isFull = this.joined.length === JOINED_KEYS_MAX || strings.length >= PART_BYTES;
+      if (isFull && !this.endJoined(isReplacing)) return false;
+    }
+    return this.endJoined(isReplacing);
+  }
+
+  private release(): void {
+    const held = [...this.takeWhole().sent.flat(), ...this.joined, ...this.inPieces.splice(0)];
+    for (const { i } of held) freeKey(this.db, this.keys, i);
+    strings.clear();
+  }
+
+  /** Holds key `i` again, whose record is `p`. False if out of memory. */
+  add(i: number, p: number, isReplacing: boolean, mayGoInPieces: boolean): boolean {
+    const isAdded = mayGoInPieces
+      ? this.hold(i, p, isReplacing)
+      : this.holdWhole(i, p, isReplacing);
+    this.cut();
+    return isAdded;
+  }
+
+  private hold(i: number, p: number, isReplacing: boolean): boolean {
     const { cluster, db, keys } = this;
     const slot = keys.slot[i]!;
     const isMigrating = cluster?.isOpen(slot) === true && cluster.isOfShard(slot);
     if (!isMigrating || this.isCopy || !goesInPieces(db, p))
-      return this.addWhole(i, p, isReplacing);
+      return this.holdWhole(i, p, isReplacing);
     const version = holdKey(db, keys, i);
     if (version >= 0) this.inPieces.push({ i, version });
     return version >= 0;
   }
 
-  /** Like `add`, for a key that goes in one command. */
-  addWhole(i: number, p: number, isReplacing: boolean): boolean {
-    const { db, keys, text } = this;
+  private holdWhole(i: number, p: number, isReplacing: boolean): boolean {
+    const { db, keys } = this;
     const payload = lendPayload(db, p);
     // The claim adds up the short payloads of many keys.
     if (payload === null || !tryClaim(payload.length)) return false;
-    const expiry = db.expiryOf(p);
     const version = holdKey(db, keys, i);
     if (version < 0) return false;
     this.whole.push({ i, version });
     text.reserve(keys.length(i) + payload.length + FRAMING_BYTES);
     text.begin(isReplacing ? 5 : 4);
     text.text(this.cluster === null ? "RESTORE" : "RESTORE-ASKING");
-    text.put(keys.buffer, keys.view, keys.start[i]!, keys.end[i]!);
-    text.integer(expiry === 0 ? 0 : Math.max(1, expiry - db.store.now));
+    this.putKey(text, i, p);
     text.word(payload, 0, payload.length);
     if (isReplacing) text.text("REPLACE");
     if (text.length >= PART_BYTES) this.cut();
     return true;
   }
 
+  private join(i: number, p: number): boolean {
+    const version = holdKey(this.db, this.keys, i);
+    if (version < 0) return false;
+    this.joined.push({ i, version });
+    this.putKey(strings, i, p);
+    readString(this.db, p);
+    if (found.source === this.db.bytesOf(p))
+      strings.put(found.source, this.db.viewOf(p), found.start, found.end);
+    else strings.word(found.source, found.start, found.end);
+    return true;
+  }
+
+  /** Writes the name and the TTL of a key. */
+  private putKey(to: RequestText, i: number, p: number): void {
+    const { db, keys } = this;
+    const expiry = db.expiryOf(p);
+    to.put(keys.buffer, keys.view, keys.start[i]!, keys.end[i]!);
+    to.integer(expiry === 0 ? 0 : Math.max(1, expiry - db.store.now));
+  }
+
+  /** False if the command takes more memory than there is. */
+  private endJoined(isReplacing: boolean): boolean {
+    const { joined } = this;
+    const { length } = strings;
+    if (joined.length === 0) return true;
+    this.whole.push(joined);
+    this.joined = [];
+    text.begin(2 + 3 * joined.length);
+    text.text("RESTORE-STRINGS");
+    text.text(isReplacing ? "REPLACE" : "NX");
+    text.rest(strings.bytes, strings.view, 0, length);
+    strings.clear();
+    if (text.length >= PART_BYTES) this.cut();
+    return tryClaim(length);
+  }
+
   private cut(): void {
-    for (const part of this.text.take()) this.parts.push(part);
+    if (text.length > 0) for (const part of text.take()) this.parts.push(part);
   }
 
   /** Hands over the keys that go whole, which stay held, and their commands in the same order. */
-  takeWhole(): { readonly held: readonly Held[]; readonly commands: readonly Uint8Array[] } {
-    if (this.text.length > 0) this.cut();
-    return { held: this.whole.splice(0), commands: this.parts.splice(0) };
-  }
-
-  /** Releases all keys. Their shards are locked. */
-  release(): void {
-    for (const { i } of [...this.takeWhole().held, ...this.inPieces.splice(0)])
-      freeKey(this.db, this.keys, i);
+  takeWhole(): { readonly sent: readonly Sent[]; readonly commands: readonly Uint8Array[] } {
+    return { sent: this.whole.splice(0), commands: this.parts.splice(0) };
   }
 }

@@ -217,7 +217,7 @@ export class WriteCalls {
     this.random = random;
     this.rareCalls = hasModules ? [...NEWER_RARE, ...RARE] : RARE;
     for (const { flagBits, name, spec } of TABLE.list) {
-      if ((flagBits & FLAG_WRITE) === 0 || name === "restore-asking") continue;
+      if ((flagBits & FLAG_WRITE) === 0 || name.startsWith("restore-")) continue;
       if (!hasModules && (spec.flags.includes("module") || NEWER_NAMES.test(name))) continue;
       // Only a primary may send it.
       if (name === "trimslots") continue;

@@ -92,7 +92,7 @@ type Line = {
 /** Clients send these as they connect. They are exempt until a connection has sent another. */
 const HANDSHAKE =
   /^(?:auth|client|cluster|command|hello|info|quorum|readonly|role|scope|select|sentinel)\b/;
-const ALWAYS_EXEMPT = /^(?:quit|p?sync|replconf|restore-asking)$/;
+const ALWAYS_EXEMPT = /^(?:quit|p?sync|replconf|restore-\w+)$/;
 const WRITING_SCRIPT = /^(?:eval|evalsha|fcall)$/;
 const ABSENCES_MAX = 1000;
 /** A batch that takes more turns than this waits for the test, so it is polled less often. */
