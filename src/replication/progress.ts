@@ -86,10 +86,10 @@ export class Progress {
   }
 
   /** The greatest offset that `needed` of these members have; -1 if there are too few. */
-  reachedBy(
-    ids: readonly string[],
+  reachedBy<Id>(
+    ids: readonly Id[],
     needed: number,
-    followerOf: (id: string) => Downstream | undefined,
+    followerOf: (id: Id) => Downstream | undefined,
   ): number {
     const { sorted } = this;
     if (needed < 1 || needed > ids.length) return -1;
@@ -103,11 +103,13 @@ export class Progress {
   }
 
   /** The follower has a full copy, and advanced or was caught up within `min-replicas-max-lag`. */
-  keepsUp(follower: Downstream | undefined): boolean {
+  keepsUp(follower: Downstream | undefined, nowMs: number = this.nowMs): boolean {
     const row = follower && this.rows.get(follower);
     if (row === undefined || row.offset < 0) return false;
+    // The limit is in whole seconds, and looking it up costs more than the rest.
+    if (nowMs - row.keptUpMs <= 1000 || row.offset >= this.logEnd()) return true;
     const lagMs = this.parts.context.config.number("min-replicas-max-lag") * 1000;
-    return lagMs === 0 || row.offset >= this.logEnd() || this.nowMs - row.keptUpMs <= lagMs;
+    return lagMs === 0 || nowMs - row.keptUpMs <= lagMs;
   }
 
   /**

@@ -135,8 +135,8 @@ export class GroupMap {
     return this.view.election.addresses.find(([one]) => one === id)?.[1];
   }
 
-  leaseLeftMs(group: number): number {
-    return this.leftMs(this.view.leases, group);
+  leaseLeftMs(group: number, nowMs: number = this.clock.monotonicMs()): number {
+    return leaseLeftMs(this.view.leases, group, nowMs, this.clock.unixMs);
   }
 
   private leftMs(leases: Float64Array, index: number): number {
@@ -145,11 +145,14 @@ export class GroupMap {
 
   /** On a group's owner with `min-sync-replicas`: the member votes for nobody else now. */
   hasPromiseOf(id: string, group: number): boolean {
+    const index = this.roster.members.findIndex((member) => member.id === id);
+    return index >= 0 && this.clock.monotonicMs() < this.promiseEndMs(index, group);
+  }
+
+  /** When that promise ends, for the member with this index in the roster. */
+  promiseEndMs(index: number, group: number): number {
     const { members, groups } = this.roster;
-    const index = members.findIndex((member) => member.id === id);
-    const first = groups.length * LEASE_DOUBLES + group * members.length;
-    const endMs = index < 0 ? 0 : this.view.leases[first + index];
-    return this.clock.monotonicMs() < (endMs ?? 0);
+    return this.view.leases[groups.length * LEASE_DOUBLES + group * members.length + index] ?? 0;
   }
 
   isOwn(group: number): boolean {

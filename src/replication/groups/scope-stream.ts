@@ -181,10 +181,10 @@ export class ScopeStream implements GroupStream {
   readonly followerOf = (id: string): Follower | undefined =>
     this.parts.copies.scopeFeeds.get(id)?.joined.get(this.parts.group);
 
-  countFollowers(): void {
+  countFollowers(nowMs: number): void {
     const { term } = this;
     if (term === null || this.syncState === "idle") return;
-    term.count(this.followerOf);
+    term.count(this.followerOf, nowMs);
     if (term.isServing) this.syncState = "serving";
   }
 

@@ -92,7 +92,9 @@ function showAcknowledged(
   const { clock } = context.store;
   const nowMs = clock.monotonicMs();
   const led = streams.filter(({ isLeading }) => isLeading);
-  const hasLeases = streams.every((one, group) => !one.isLeading || groups.leaseLeftMs(group) > 0);
+  const hasLeases = streams.every(
+    (one, group) => !one.isLeading || groups.leaseLeftMs(group, nowMs) > 0,
+  );
   const { mayBeReplaced } = primary;
   for (const [index, { id }] of groups.roster.members.entries()) {
     const heardMs = (led.length > 0 ? copies.scopeFeeds.get(id)?.heardMs : undefined) ?? nowMs;

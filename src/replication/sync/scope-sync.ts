@@ -10,7 +10,7 @@ import type { ScopeTerm } from "./scope-term.ts";
 export type SyncedScope = {
   readonly term: ScopeTerm | null;
   readonly syncState: ScopeState;
-  countFollowers(): void;
+  countFollowers(nowMs: number): void;
 };
 
 export class ScopeSync {
@@ -36,16 +36,20 @@ export class ScopeSync {
     const { context, wake, settings } = this.files;
     const { replicationStatus: status, groups } = context;
     let fewest = Number.POSITIVE_INFINITY;
-    for (const [group, scope] of this.scopes.entries()) {
-      scope.countFollowers();
+    let hasChanged = false;
+    const nowMs = context.store.clock.monotonicMs();
+    for (let group = 0; group < this.scopes.length; group++) {
+      const scope = this.scopes[group]!;
+      scope.countFollowers(nowMs);
+      hasChanged ||= scope.syncState !== context.replication.scopeStates[group];
       // A scope that this member has just given up takes no writes, and must not block writes to
       // the other scopes.
       if (scope.syncState === "serving" && groups!.isOwn(group))
         fewest = Math.min(fewest, scope.term!.good);
     }
     if (Number.isFinite(fewest)) status.set("sync_replicas", fewest);
-    const scopeStates = this.scopes.map(({ syncState }) => syncState);
-    if (scopeStates.some((state, group) => state !== context.replication.scopeStates[group])) {
+    if (hasChanged) {
+      const scopeStates = this.scopes.map(({ syncState }) => syncState);
       settings.changeReplication({ scopeStates });
       if (!scopeStates.includes("serving")) status.set("sync_replicas", 0);
       for (let thread = 0; thread < context.threads; thread++) wake(thread);

@@ -19,6 +19,8 @@ export type ScopeTermParts = {
   journal(): Journal;
 };
 
+const itself = <T>(value: T): T => value;
+
 export class ScopeTerm {
   /** Enough members have the scope up to this offset. */
   confirmed = -1;
@@ -26,6 +28,8 @@ export class ScopeTerm {
   good = 0;
   private readonly parts: ScopeTermParts;
   private readonly start: number;
+  /** Scratch space for `count`, by member. */
+  private readonly counted: (Downstream | undefined)[] = [];
 
   constructor(parts: ScopeTermParts, start: number) {
     this.parts = parts;
@@ -36,23 +40,27 @@ export class ScopeTerm {
     return this.confirmed >= this.start;
   }
 
-  /** Updates `good` and `confirmed`. `followerOf` finds a member that follows this term. */
-  count(followerOf: (id: string) => Downstream | undefined): void {
+  /**
+   * Updates `good` and `confirmed`. `followerOf` finds a member that follows this term, and `nowMs`
+   * is no earlier than its last acknowledgement. This runs for every scope at every such message.
+   */
+  count(followerOf: (id: string) => Downstream | undefined, nowMs: number): void {
     const { files, group, progress } = this.parts;
     const { syncGuard } = files.context;
     const groups = files.context.groups!;
+    const { members } = groups.roster;
     this.good = 0;
-    if (groups.leaseLeftMs(group) === 0) return;
-    const ids = groups.roster.members
-      .map(({ id }) => id)
+    if (groups.leaseLeftMs(group, nowMs) === 0) return;
+    for (let index = 0; index < members.length; index++) {
       // Count only members that have promised not to vote. Any other member may have voted for a
       // candidate that lacks the write.
-      .filter((id) => groups.hasPromiseOf(id, group));
-    this.good = ids.filter((id) => progress.keepsUp(followerOf(id))).length;
-    this.confirmed = Math.max(
-      this.confirmed,
-      progress.reachedBy(ids, syncGuard.needed, followerOf),
-    );
+      const hasPromised = nowMs < groups.promiseEndMs(index, group);
+      const follower = hasPromised ? followerOf(members[index]!.id) : undefined;
+      this.counted[index] = follower;
+      if (progress.keepsUp(follower, nowMs)) this.good++;
+    }
+    const reached = progress.reachedBy(this.counted, syncGuard.needed, itself);
+    this.confirmed = Math.max(this.confirmed, reached);
   }
 
   /**
