@@ -56,6 +56,8 @@ export class OwnerStream implements ScopeCarrier {
   private heard = 0;
   /** The groups that this turn has changed, and whether by a FLUSHALL. */
   private readonly changes: Map<FollowedScope, boolean> = new Map();
+  /** The active groups that the last frame has changed, since the next is most often the same. */
+  private named: { text: string; scopes: FollowedScope[]; hasFlushedAll: boolean } | null = null;
   /** The active groups that have yet to reach the owner's generation. */
   private entering: FollowedScope[] = [];
   /** The tickets that an acknowledgement speaks for; null if they must be listed anew. */
@@ -159,6 +161,7 @@ export class OwnerStream implements ScopeCarrier {
     this.framed = framed;
     this.active = framed.flatMap((ticket) => this.tickets.get(ticket) ?? []);
     this.entering = this.active.filter(({ hasEntered }) => !hasEntered);
+    this.named = null;
     this.followed.choice = choiceOfAll(this.active.map(({ plan }) => plan.filter));
     this.confirming = null;
   }
@@ -188,11 +191,14 @@ export class OwnerStream implements ScopeCarrier {
     this.heard = Math.max(this.heard, position.offset);
     for (const scope of this.active) scope.position = position;
     if (changes === "") return;
-    const { groups, hasFlushedAll } = parseChanges(changes);
-    for (const scope of this.active) {
-      if (groups.includes(scope.plan.group))
-        this.changes.set(scope, hasFlushedAll || this.changes.get(scope) === true);
+    if (this.named?.text !== changes) {
+      const { groups, hasFlushedAll } = parseChanges(changes);
+      const scopes = this.active.filter(({ plan }) => groups.includes(plan.group));
+      this.named = { text: changes, scopes, hasFlushedAll };
     }
+    const { hasFlushedAll, scopes } = this.named;
+    for (const scope of scopes)
+      this.changes.set(scope, hasFlushedAll || this.changes.get(scope) === true);
   }
 
   private take({ kind, tickets }: Notice): void {

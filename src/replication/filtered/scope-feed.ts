@@ -26,8 +26,8 @@ export type ScopeFeedHost = {
   /** The streams to all members, including this one. */
   readonly scopeFeeds: ReadonlyMap<string, ScopeFeed>;
   admits(name: string): boolean;
-  /** A group's follower has advanced or left. */
-  heard(): void;
+  /** A group's follower has acknowledged an offset, or has left. */
+  heard(acknowledged?: number): void;
 };
 
 /** One group in the stream. */
@@ -101,7 +101,7 @@ export class ScopeFeed extends Feed {
       this.acknowledged = { text, groups: groups.toArray() };
     }
     this.source.progress.acknowledgeAll(this.acknowledged.groups, offset);
-    this.host.heard();
+    this.host.heard(offset);
   }
 
   private leave(ticket: number): void {

@@ -39,9 +39,11 @@ export function openScopeStreams(
   const { copies, snapshots } = host;
   const { progress } = host.primary;
   const { roster } = groups;
-  const heard = (): void => {
+  const heard = (acknowledged = -1): void => {
+    const { scopeSync } = host.primary;
     showAcknowledged(files, groups, streams, host);
-    host.primary.scopeSync?.update();
+    // The slower follower mostly acknowledges what is confirmed already.
+    if (acknowledged < 0 || !scopeSync?.isSettledAt(acknowledged)) scopeSync?.update();
     host.heard();
   };
   const changed = (): void => {
@@ -91,16 +93,21 @@ function showAcknowledged(
 ): void {
   const { clock } = context.store;
   const nowMs = clock.monotonicMs();
-  const led = streams.filter(({ isLeading }) => isLeading);
-  const hasLeases = streams.every(
-    (one, group) => !one.isLeading || groups.leaseLeftMs(group, nowMs) > 0,
-  );
+  let leads = false;
+  let hasLeases = true;
+  for (let group = 0; group < streams.length; group++) {
+    if (!streams[group]!.isLeading) continue;
+    leads = true;
+    hasLeases &&= groups.leaseLeftMs(group, nowMs) > 0;
+  }
   const { mayBeReplaced } = primary;
   for (const [index, { id }] of groups.roster.members.entries()) {
-    const heardMs = (led.length > 0 ? copies.scopeFeeds.get(id)?.heardMs : undefined) ?? nowMs;
+    const feed = leads ? copies.scopeFeeds.get(id) : undefined;
+    const heardMs = feed?.heardMs ?? nowMs;
     let offset = hasLeases ? Number.POSITIVE_INFINITY : -1;
-    for (let i = 0; i < led.length && offset >= 0; i++)
-      offset = Math.min(offset, primary.progress.offsetOf(led[i]!.followerOf(id)));
+    for (let group = 0; group < streams.length && offset >= 0; group++)
+      if (streams[group]!.isLeading)
+        offset = Math.min(offset, primary.progress.offsetOf(feed?.joined.get(group)));
     if (mayBeReplaced)
       offset = Math.min(offset, context.replicationStatus.appliedBy(REPLICAS_MAX + index));
     context.replicationStatus.heard(

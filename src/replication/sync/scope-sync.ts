@@ -31,6 +31,15 @@ export class ScopeSync {
     return safe;
   }
 
+  /** Every term has confirmed this offset, and has enough followers that keep up. */
+  isSettledAt(offset: number): boolean {
+    const { needed } = this.files.context.syncGuard;
+    for (const { term } of this.scopes)
+      if (term !== null && (!term.isServing || term.confirmed < offset || term.good < needed))
+        return false;
+    return true;
+  }
+
   /** Call when a follower has advanced, a scope has changed state, or time has passed. */
   update(): void {
     const { context, wake, settings } = this.files;
