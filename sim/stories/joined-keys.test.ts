@@ -130,3 +130,18 @@ test("a copy that vanishes between two pieces does not come back, and the value 
   assertArrived();
   assert.equal(calls(dest, "restore-asking"), 1);
 });
+
+for (const [login, code] of [
+  [[], "NOAUTH"],
+  [["AUTH", "wrong"], "WRONGPASS"],
+] as const) {
+  test(`MIGRATE tells of ${code}, although the target hangs up at a RESTORE-STRINGS`, () => {
+    const { dest, migrate, source } = moving(fillStrings);
+    dest.ask("CONFIG", "SET", "requirepass", "secret");
+    const reply = String(source.ask(...migrate(...login, "KEYS", ...STRINGS)));
+    assert.match(reply, new RegExp(`^-ERR Target instance replied with error: ${code}`));
+    assert.equal(source.ask("DBSIZE"), String(STRINGS.length));
+    assert.equal(source.ask(...migrate("AUTH", "secret", "KEYS", ...STRINGS)), "OK");
+    assert.equal(source.ask("DBSIZE"), "0");
+  });
+}
