@@ -522,3 +522,20 @@ test("an online replica that cannot be elected does not count in place of a cut-
   stage.time.run(10_000);
   assert.equal(writer(KEY).ask("GET", KEY), "old");
 });
+
+test("an import tells that its source cannot save the task, and goes on once it can", () => {
+  const { dest, source, stage, writer } = cluster({ appendonly: "no" });
+  source.ask("SET", KEY, 1);
+  source.disk.state = "failing";
+  importSlot(dest);
+  for (let n = 0; n < 5; n++) {
+    stage.time.run(2000);
+    const status = String(dest.ask("CLUSTER", "MIGRATION", "STATUS", "ALL"));
+    assert.match(status, /last_error,the source: ERR error saving the migration/);
+  }
+  assert.equal(writer(KEY), source);
+  source.disk.state = "sound";
+  stage.time.run(6000);
+  assert.equal(writer(KEY), dest);
+  assert.equal(count(dest), "1");
+});

@@ -28,6 +28,8 @@ export function readMove(config: Config, disk: Disk): Move | string | null {
 }
 
 export class TaskFile {
+  /** The last write has failed. */
+  isFailing = false;
   private readonly config: Config;
   private readonly disk: Disk;
   /** A queue; the first write is in progress. */
@@ -48,6 +50,7 @@ export class TaskFile {
     const text = metaText(Object.entries({ ...ids, slots: formatRanges(ranges) }));
     saveFile(this.disk, pathOf(this.config), text, (error) => {
       this.writes.shift();
+      this.isFailing = error !== null;
       if (this.writes.length > 0) this.write();
       done(error);
     });
