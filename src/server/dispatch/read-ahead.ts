@@ -98,8 +98,9 @@ export class Ahead {
     const { places, prefetch } = this;
     prefetch.keys(db, count);
     for (let n = 0; n < count; n++) {
-      const kind = prefetch.collectionKind(db, n);
-      const element = kind === 0 ? 0 : elementOf(this.commands[n]!, kind, places[n * WIDTH + 1]!);
+      const words = places[n * WIDTH + 1]!;
+      const kind = words <= 2 ? 0 : prefetch.collectionKind(db, n);
+      const element = kind === 0 ? 0 : elementOf(this.commands[n]!, kind, words);
       if (element === 0) continue;
       const at = n * WIDTH + 2 + 2 * element;
       prefetch.addElement(db, n, db.store.table.hash(view, places[at]!, places[at + 1]!));
