@@ -80,7 +80,7 @@ export class Producer {
     const { journals, parts } = this;
     const { context, locks, waiting } = parts;
     const { commands, store } = context;
-    const end = new RingWriter(ring, context.thread, store.budget);
+    const end = new RingWriter(ring, context.thread, store.budget, context.threads === 1);
     const writer = new JournalWriter(store, end, commands, {
       guard: context.syncGuard,
       wake: () => this.wakeReader(),

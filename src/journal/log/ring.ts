@@ -150,9 +150,17 @@ export class RingWriter extends RingEnd {
   private readonly thread: number;
   private readonly waiting: Waiting[] = [];
   private readonly budget: MemoryBudget;
+  /** No other thread uses the ring, so appending needs no atomics, each of which is a call in V8. */
+  private readonly isAlone: boolean;
 
-  constructor(buffer: SharedArrayBuffer, thread: number, budget: MemoryBudget = UNLIMITED_MEMORY) {
+  constructor(
+    buffer: SharedArrayBuffer,
+    thread: number,
+    budget: MemoryBudget = UNLIMITED_MEMORY,
+    isAlone = false,
+  ) {
     super(buffer);
+    this.isAlone = isAlone;
     this.budget = budget;
     this.thread = thread;
   }
@@ -178,7 +186,9 @@ export class RingWriter extends RingEnd {
     const length = end - start;
     if (length > PIECE_BYTES) return this.adopt([copyOf(bytes, start, end)], database, slot, flags);
     const units = unitsOf(length);
-    const place = Atomics.add(this.words, TAIL, units);
+    const { isAlone, words } = this;
+    const place = isAlone ? words[TAIL]! : Atomics.add(words, TAIL, units);
+    if (isAlone) words[TAIL] = place + units;
     if (this.hasRoom(place, units)) this.put(place, about, slot, bytes, view, start, length);
     else this.waiting.push({ place, about, slot, bytes: copyOf(bytes, start, end) });
     return this.wakesReader();
@@ -203,7 +213,11 @@ export class RingWriter extends RingEnd {
   }
 
   private wakesReader(): boolean {
-    return Atomics.load(this.words, ASLEEP) !== 0 && Atomics.exchange(this.words, ASLEEP, 0) !== 0;
+    return this.load(ASLEEP) !== 0 && Atomics.exchange(this.words, ASLEEP, 0) !== 0;
+  }
+
+  private load(word: number): number {
+    return this.isAlone ? this.words[word]! : Atomics.load(this.words, word);
   }
 
   /**
@@ -211,7 +225,7 @@ export class RingWriter extends RingEnd {
    * places wrap around, and a stale HEAD would then compare wrongly.
    */
   private hasRoom(place: number, units: number): boolean {
-    return ((place + units - Atomics.load(this.words, HEAD)) | 0) <= this.units;
+    return ((place + units - this.load(HEAD)) | 0) <= this.units;
   }
 
   private put(
@@ -226,7 +240,8 @@ export class RingWriter extends RingEnd {
     const at = this.at(place);
     copyBytes(this.u8, this.view, (at + 2) << 2, bytes, view, start, length);
     this.words[at + 1] = slot + 1;
-    Atomics.store(this.words, at, about | length);
+    if (this.isAlone) this.words[at] = about | length;
+    else Atomics.store(this.words, at, about | length);
   }
 
   /** Copies waiting pieces into the ring while there is room. False if any remain. */
