@@ -51,6 +51,7 @@ function valuesOf(name: string, { fleet, node }: Scene): readonly string[] {
     [/^numranges$/, ["1"]],
     [/^(?:section|parameter|event|command|subcommand)$/, ["everything", "*", "get", "command"]],
     [/^(?:arg|auth|password|value|serialized-value|action|word|option)$/, ["get", "1"]],
+    [/^commands$/, ["", "get", "*1\r\n$4\r\nPING\r\n"]],
     [/^(?:definitions|revision|created|digest)$/, ["null", "[]", ""]],
   ];
   const found = table.find(([names]) => names.test(name));
