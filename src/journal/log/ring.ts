@@ -141,9 +141,9 @@ function unitsOf(length: number): number {
   return (length + 15) >>> 3;
 }
 
-/** Copies a range of bytes. `slice` would not copy them if `bytes` is a Buffer. */
+/** Short copies share Node's pool: glibc takes 0.1 s to merge a million freed allocations. */
 function copyOf(bytes: Uint8Array, start: number, end: number): Uint8Array {
-  return new Uint8Array(bytes.subarray(start, end));
+  return Buffer.from(bytes.subarray(start, end));
 }
 
 export class RingWriter extends RingEnd {
