@@ -10,9 +10,11 @@ test("a set of slots has the fewest ranges after any change, also at both ends",
     const [set, model] = [new SlotSet(), new Set<number>()];
     const draw = () => (SLOTS - 12 + random.below(24)) % SLOTS;
     for (let step = 0; step < 3000; step++) {
-      const [slot, other] = [draw(), draw()];
+      const [slots, other] = [Array.from({ length: random.below(12) }, draw), draw()];
       const action = step % 500 === 0 ? "clear" : random.below(2) ? "add" : "delete";
-      for (const one of [set, model]) one[action](slot);
+      set[action](slots);
+      if (action === "clear") model.clear();
+      else for (const slot of slots) model[action](slot);
       assert.deepEqual(set.without([other]), rangesOf([...model].filter((n) => n !== other)));
       assert.deepEqual(set.ranges, rangesOf([...model]));
       assert.equal(set.has(other), model.has(other));

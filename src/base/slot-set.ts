@@ -1,6 +1,6 @@
 /** A set of slots that keeps its ranges at hand, since they are listed after each change. */
 import { SLOTS } from "../limits.ts";
-import type { SlotRange } from "./slot-ranges.ts";
+import { rangesOf, type SlotRange } from "./slot-ranges.ts";
 
 export class SlotSet {
   /** Ascending, and never adjacent. */
@@ -14,24 +14,35 @@ export class SlotSet {
     return (this.#ranges[this.#indexOf(slot)]?.[0] ?? SLOTS) <= slot;
   }
 
-  add(slot: number): void {
-    if (this.has(slot)) return;
-    const ranges = this.#ranges;
-    let at = this.#indexOf(slot);
-    const last = ranges[at]?.[0] === slot + 1 ? ranges.splice(at, 1)[0]![1] : slot;
-    const first = ranges[at - 1]?.[1] === slot - 1 ? ranges.splice(--at, 1)[0]![0] : slot;
-    ranges.splice(at, 0, [first, last]);
+  add(slots: readonly number[]): void {
+    for (const [first, last] of rangesOf(slots)) {
+      const [at, met] = this.#remove(first - 1, last + 1);
+      const joined: SlotRange = [
+        Math.min(first, met[0]?.[0] ?? first),
+        Math.max(last, met.at(-1)?.[1] ?? last),
+      ];
+      this.#ranges.splice(at, 0, joined);
+    }
   }
 
-  delete(slot: number): void {
-    if (!this.has(slot)) return;
-    const at = this.#indexOf(slot);
-    const [first, last] = this.#ranges[at]!;
-    const parts: SlotRange[] = [
-      [first, slot - 1],
-      [slot + 1, last],
-    ];
-    this.#ranges.splice(at, 1, ...parts.filter(([a, b]) => a <= b));
+  delete(slots: readonly number[]): void {
+    for (const [first, last] of rangesOf(slots)) {
+      const [at, met] = this.#remove(first, last);
+      const parts: SlotRange[] = [
+        [met[0]?.[0] ?? first, first - 1],
+        [last + 1, met.at(-1)?.[1] ?? last],
+      ];
+      this.#ranges.splice(at, 0, ...parts.filter(([a, b]) => a <= b));
+    }
+  }
+
+  /** Removes the ranges that have any of these slots. Returns their place, and them. */
+  #remove(first: number, last: number): [at: number, ranges: SlotRange[]] {
+    const ranges = this.#ranges;
+    const at = this.#indexOf(first);
+    let end = at;
+    while (end < ranges.length && ranges[end]![0] <= last) end++;
+    return [at, ranges.splice(at, end - at)];
   }
 
   clear(): void {
@@ -42,7 +53,7 @@ export class SlotSet {
   without(slots: Iterable<number>): readonly SlotRange[] {
     const rest = new SlotSet();
     rest.#ranges = [...this.#ranges];
-    for (const slot of slots) rest.delete(slot);
+    rest.delete([...slots]);
     return rest.#ranges;
   }
 
