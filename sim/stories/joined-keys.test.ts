@@ -103,6 +103,37 @@ test("a large value goes by RESTORE-PIECES, whatever the length of its elements"
   assert.ok(calls(dest, "restore-pieces") > 1);
 });
 
+test("a long stream goes by RESTORE-PIECES, with its groups and counters", () => {
+  const { assertArrived, dest, migrate, source } = moving((node) => {
+    const fill = "for n = 1, 5000 do redis.call('XADD', KEYS[1], n, 'f' .. n % 3, n) end";
+    node.ask("EVAL", fill, 1, LARGE);
+    node.ask("XGROUP", "CREATE", LARGE, "group", 0);
+    node.ask("XREADGROUP", "GROUP", "group", "reader", "COUNT", 3, "STREAMS", LARGE, ">");
+    node.ask("XDEL", LARGE, 2, 5000);
+  });
+  const info = source.ask("XINFO", "STREAM", LARGE, "FULL");
+  assert.equal(source.ask(...migrate("KEYS", LARGE)), "OK");
+  assertArrived();
+  assert.deepEqual(asking(dest, "XINFO", "STREAM", LARGE, "FULL"), info);
+  assert.equal(calls(dest, "restore-asking"), 0);
+  assert.ok(calls(dest, "restore-pieces") > 1);
+});
+
+test("a sorted set keeps every score and the longest members", () => {
+  const scores = ["-inf", "inf", "-0", "1e300", "5e-324", "0.1", "-123456.789", "9007199254740993"];
+  const { assertArrived, dest, migrate, source } = moving((node) => {
+    const member = (n: number) => `${n}:`.padEnd(n % 500 === 0 ? 2000 : 0, "x");
+    const pairs = Array.from({ length: 6000 }, (_, n) => [scores[n % 16] ?? n / 7, member(n)]);
+    node.ask("ZADD", LARGE, ...pairs.flat());
+  });
+  const all = ["ZRANGE", LARGE, 0, -1, "WITHSCORES"] as const;
+  const members = source.ask(...all);
+  assert.equal(source.ask(...migrate("KEYS", LARGE)), "OK");
+  assertArrived();
+  assert.deepEqual(asking(dest, ...all), members);
+  assert.equal(calls(dest, "restore-asking"), 0);
+});
+
 test("a target's user needs neither of the commands that only ZeroHop has", () => {
   const { assertArrived, dest, migrate, source } = moving((node) => {
     fillStrings(node);

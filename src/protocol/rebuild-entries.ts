@@ -27,9 +27,11 @@ export function putEntries(block: SavedBlock, begin: (words: number) => RequestT
     entryInteger(elements, skip());
     return int64.lo;
   };
-  const halfOfId = (offset: number): [hi: number, lo: number] => {
+  /** Leaves the sum of the next integer and a half of the block's ID in `int64`. */
+  const halfOfId = (offset: number): void => {
     const lo = (integer() >>> 0) + base.getUint32(offset + 4);
-    return [(int64.hi + base.getInt32(offset) + (lo > 0xffffffff ? 1 : 0)) | 0, lo | 0];
+    int64.hi = (int64.hi + base.getInt32(offset) + (lo > 0xffffffff ? 1 : 0)) | 0;
+    int64.lo = lo | 0;
   };
   const put = (to: RequestText | null, element: number): void => {
     text.read(elements, view, element);
@@ -41,7 +43,10 @@ export function putEntries(block: SavedBlock, begin: (words: number) => RequestT
     // The element that closes the names, or the entry before.
     skip();
     const flags = integer();
-    id.set(...halfOfId(0), ...halfOfId(8));
+    halfOfId(0);
+    const { hi, lo } = int64;
+    halfOfId(8);
+    id.set(hi, lo, int64.hi, int64.lo);
     const hasNames = (flags & SAME_NAMES) === 0;
     const fields = hasNames ? integer() : names.length;
     const to = (flags & DELETED) === 0 ? begin(1 + 2 * fields) : null;

@@ -18,12 +18,14 @@ import { HSET } from "../hash/write.ts";
 import { RPUSH } from "../list/push.ts";
 import { SADD } from "../set/write.ts";
 import { ZADD } from "../sorted-set/write.ts";
+import { XADD } from "../stream/add.ts";
+import { XSETID } from "../stream/write.ts";
 
 /** The most bytes of all commands together, and so of one word. */
 export const PIECES_BYTES_MAX: number = 1 << 20;
 /** A node of a list has fewer elements. */
 const WORDS_MAX = 1 << 17;
-const ALLOWED = [HSET, SADD, ZADD, RPUSH, PEXPIRE] as readonly DataCommand[];
+const ALLOWED = [XADD, HSET, SADD, ZADD, RPUSH, XSETID, PEXPIRE] as readonly DataCommand[];
 const BAD_PIECE = "ERR Bad data format";
 const COMMANDS = 2;
 
