@@ -10,8 +10,8 @@
  * order. A sorted set loads as a small one and gets its final encoding at the end, unless it
  * outgrows that first.
  */
-import type { ViewedRange } from "../../base/byte-range.ts";
-import { parseDouble } from "../../base/double.ts";
+import { scratchViewedRange, type ViewedRange } from "../../base/byte-range.ts";
+import { DOUBLE_CHARS_MAX, parseDouble, writeDouble } from "../../base/double.ts";
 import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
 import { STEP_ELEMENTS } from "../../keyspace/snapshot/save-table.ts";
 import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
@@ -55,6 +55,16 @@ const scoreText = new Member();
 const entry = new Entry();
 const large = new LoadedMembers(ZSET, addTo);
 const old = new OldElements();
+const stepMembers = new Int32Array(STEP_ELEMENTS);
+const stepScores = new Float64Array(STEP_ELEMENTS);
+const savedName = scratchViewedRange();
+const digits = new Uint8Array(DOUBLE_CHARS_MAX);
+const savedScore: ViewedRange = {
+  source: digits,
+  view: new DataView(digits.buffer),
+  start: 0,
+  end: 0,
+};
 
 export function sortedSetRdbType(db: Database, p: number): number {
   return db.kindOf(p) === ZSET ? TYPE_SCORES : TYPE_LISTPACK;
@@ -97,19 +107,33 @@ export function saveMembers(
   end: number,
   to: RdbWriter,
 ): number {
-  const { elements, heap } = db.store;
+  const { elements, heap, table } = db.store;
   const tree = db.store.ordered.savedItems;
   const root = valueWord(heap, head, V_TREE);
-  const last = Math.min(first + STEP_ELEMENTS, end);
+  const count = Math.min(STEP_ELEMENTS, end - first);
   const stop = to.length + STEP_BYTES;
   tree.seek(root, tree.total(root) - 1 - first);
-  let position = first;
-  for (let p = tree.item(); position < last && to.length < stop; p = tree.previous()) {
-    to.string(elements.bytesOf(p), elements.nameAt(p), elements.valueAt(p), elements.viewOf(p));
-    to.double(tree.key());
-    position++;
+  for (let n = 0, p = tree.item(); n < count; n++, p = tree.previous()) {
+    stepMembers[n] = p;
+    stepScores[n] = tree.key();
   }
-  return position;
+  // Neighbors in the order of scores are far apart in the heap.
+  table.segments.warm(stepMembers, count);
+  let saved = 0;
+  for (; saved < count && to.length < stop; saved++) {
+    elements.readName(stepMembers[saved]!, savedName);
+    saveMember(savedName, stepScores[saved]!, to);
+  }
+  return first + saved;
+}
+
+function saveMember(name: ViewedRange, score: number, to: RdbWriter): void {
+  if (to.elements !== null) {
+    savedScore.end = writeDouble(digits, 0, score);
+    if (to.offer(savedScore, name)) return;
+  }
+  to.string(name.source, name.start, name.end, name.view);
+  to.double(score);
 }
 
 /** See `ValueAsRdb.load`. */
