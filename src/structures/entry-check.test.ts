@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { seeded } from "../../test/support/random.ts";
 import { latin1Bytes } from "../base/bytes.ts";
 import { Entry, entryEnd } from "./entry.ts";
-import { areCanonical, countEntries } from "./entry-check.ts";
+import { areCanonical, countEntries, hasDuplicate } from "./entry-check.ts";
 
 const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, "hex"));
 
@@ -60,4 +60,31 @@ test("entries that Redis takes and would not write are not canonical", () => {
     const u8 = hex(bytes);
     assert.equal(countEntries(u8, 0, u8.length), -1, bytes);
   }
+});
+
+test("a duplicate is found among every stride-th entry, and only there", () => {
+  seeded(72, (random) => {
+    const entry = new Entry();
+    const u8 = new Uint8Array(1 << 19);
+    const view = new DataView(u8.buffer);
+    const outcomes = new Set<boolean>();
+    for (let round = 0; round < 300; round++) {
+      const [count, stride] = [random.pick([1, 2, 3, 16, 100, 1024]), 1 + random.below(3)];
+      const draw = (): string => {
+        const n = random.below(1 + count * count);
+        return n % 3 === 0 ? String(n) : `${"x".repeat(n % 130)}${n}`;
+      };
+      const texts = Array.from({ length: count * stride }, draw);
+      const start = random.below(9);
+      let at = start;
+      for (const bytes of texts.map((text) => Uint8Array.from(latin1Bytes(text)))) {
+        entry.encode(bytes, new DataView(bytes.buffer), 0, bytes.length);
+        at = entry.write(u8, view, at);
+      }
+      const isExpected = new Set(texts.filter((_, n) => n % stride === 0)).size < count;
+      assert.equal(hasDuplicate(u8, start, count, stride), isExpected, `round ${round}`);
+      outcomes.add(isExpected);
+    }
+    assert.equal(outcomes.size, 2);
+  });
 });

@@ -3,6 +3,7 @@
  * `areCanonical` both pass, the bytes can be copied unchanged. If only the first passes, each
  * element must be read (`EntryText`) and re-encoded.
  */
+import { equalBytes } from "../base/bytes.ts";
 import { int64 } from "../base/int64.ts";
 import { BIG_STRING_BYTES } from "../limits.ts";
 import {
@@ -66,4 +67,36 @@ export function areCanonical(u8: Uint8Array, start: number, end: number): boolea
     at = next;
   }
   return true;
+}
+
+/** A hash table of entries' offsets from the first, plus 1. */
+let seen = new Int32Array(0);
+
+/**
+ * Whether two of `count` canonical entries are equal. They begin at `start`, and `stride` is as for
+ * `Entry.find`. The hash is not keyed: at worst, every pair is compared.
+ */
+export function hasDuplicate(
+  u8: Uint8Array,
+  start: number,
+  count: number,
+  stride: number,
+): boolean {
+  const shift = Math.clz32(count) - 1;
+  const size = 1 << (32 - shift);
+  if (seen.length < size) seen = new Int32Array(size);
+  else seen.fill(0, 0, size);
+  for (let n = 0, at = start; n < count; n++) {
+    const end = entryEnd(u8, at);
+    let hash = 0;
+    for (let i = at; i < end; i++) hash = Math.imul(hash ^ u8[i]!, 0x9e3779b1);
+    let k = hash >>> shift;
+    for (; seen[k] !== 0; k = (k + 1) & (size - 1)) {
+      const other = start + seen[k]! - 1;
+      if (equalBytes(u8, at, end, u8, other, entryEnd(u8, other))) return true;
+    }
+    seen[k] = at - start + 1;
+    for (let left = stride; left > 0; left--) at = entryEnd(u8, at);
+  }
+  return false;
 }

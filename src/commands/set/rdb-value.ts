@@ -23,7 +23,7 @@ import { SMALL_BYTES_MAX, SMALL_ELEMENTS_MAX } from "../../keyspace/values/thres
 import type { RdbReader } from "../../rdb/reader.ts";
 import type { RdbWriter } from "../../rdb/writer.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";
-import { countEntries } from "../../structures/entry-check.ts";
+import { countEntries, hasDuplicate } from "../../structures/entry-check.ts";
 import { readInt } from "../../structures/intset.ts";
 import { MEMBER, SET, SET_INTS, SET_PACK } from "../../structures/record.ts";
 import { fitsInts, hasTooMany } from "./encoding.ts";
@@ -200,15 +200,12 @@ function finish(db: Database, shard: number, into: LoadedValue): number {
     ints.write(view, 0);
     return LOADED;
   }
-  let longest = 0;
+  if (hasTooMany(thresholds, SET_PACK, count)) return enlarge(db, shard, into);
   for (let at = PACK_AT; at < length; at = entryEnd(small, at)) {
     loadEntry(small, view, at, member);
-    longest = Math.max(longest, member.length);
-    entry.copy(small, view, at);
-    if (entry.find(small, view, at + entry.length, length, 1) >= 0) return LOAD_BAD;
+    if (member.length > thresholds.setValue) return enlarge(db, shard, into);
   }
-  const fits = !hasTooMany(thresholds, SET_PACK, count) && longest <= thresholds.setValue;
-  return fits ? LOADED : enlarge(db, shard, into);
+  return hasDuplicate(small, PACK_AT, count, 1) ? LOAD_BAD : LOADED;
 }
 
 /** The members as integers; null if any is not an integer. */

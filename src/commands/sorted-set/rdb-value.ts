@@ -26,7 +26,7 @@ import { OldElements } from "../../rdb/old-encodings.ts";
 import type { RdbReader } from "../../rdb/reader.ts";
 import { type RdbWriter, STEP_BYTES } from "../../rdb/writer.ts";
 import { Entry, entryEnd } from "../../structures/entry.ts";
-import { countEntries } from "../../structures/entry-check.ts";
+import { countEntries, hasDuplicate } from "../../structures/entry-check.ts";
 import { ZSET, ZSET_PACK } from "../../structures/record.ts";
 import { LoadedMembers } from "../set/loaded-members.ts";
 import { Member } from "../set/member.ts";
@@ -255,20 +255,16 @@ function finish(db: Database, shard: number, into: LoadedValue): number {
   if (into.kind === ZSET) return LOADED;
   const { thresholds } = db.store;
   const { small, view, length } = into;
+  const count = view.getUint16(0, true);
+  if (count === 0) return LOAD_BAD;
+  if (!mayHave(thresholds, count)) return enlarge(db, shard, into);
   const places: number[] = [];
-  let longest = 0;
   for (let at = FIRST_PLACE; at < length; at = entryEnd(small, entryEnd(small, at))) {
     loadEntry(small, view, at, member);
-    longest = Math.max(longest, member.length);
-    entry.copy(small, view, at);
-    const next = entryEnd(small, entryEnd(small, at));
-    if (entry.find(small, view, next, length, 2) >= 0) return LOAD_BAD;
+    if (member.length > thresholds.zsetValue) return enlarge(db, shard, into);
     places.push(at);
   }
-  if (places.length === 0) return LOAD_BAD;
-  if (!mayHave(thresholds, places.length) || longest > thresholds.zsetValue) {
-    return enlarge(db, shard, into);
-  }
+  if (hasDuplicate(small, FIRST_PLACE, count, 2)) return LOAD_BAD;
   sort(into, places);
   return LOADED;
 }
@@ -285,6 +281,7 @@ function sort({ small, view, length }: LoadedValue, places: number[]): void {
     loadEntry(small, view, b, early);
     return compareNames(member, early);
   });
+  if (inOrder.every((at, n) => at === places[n])) return;
   const copy = small.slice(0, length);
   let to = FIRST_PLACE;
   for (const at of inOrder) {
