@@ -30,6 +30,12 @@ function recordingElements(sink: ElementSink, to: RdbWriter): ElementSink {
       for (const word of [name, value]) if (word) to.string(word.source, word.start, word.end);
       return true;
     },
+    takeScored(name, score) {
+      if (!sink.takeScored(name, score)) return false;
+      to.string(name.source, name.start, name.end);
+      to.double(score);
+      return true;
+    },
   };
 }
 

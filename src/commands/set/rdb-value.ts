@@ -90,7 +90,7 @@ const savedName = scratchViewedRange();
 /** See `ValueAsRdb.saveElement`. */
 export function saveMember(db: Database, element: number, _form: number, to: RdbWriter): void {
   db.store.elements.readName(element, savedName);
-  if (!to.offer(savedName, null))
+  if (!to.readySink?.takeElement(savedName, null))
     to.string(savedName.source, savedName.start, savedName.end, savedName.view);
 }
 

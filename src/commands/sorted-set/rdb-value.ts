@@ -11,7 +11,7 @@
  * outgrows that first.
  */
 import { scratchViewedRange, type ViewedRange } from "../../base/byte-range.ts";
-import { DOUBLE_CHARS_MAX, parseDouble, writeDouble } from "../../base/double.ts";
+import { parseDouble } from "../../base/double.ts";
 import { type Database, type Defer, SAVED } from "../../keyspace/database.ts";
 import { STEP_ELEMENTS } from "../../keyspace/snapshot/save-table.ts";
 import { V_TREE, valueWord } from "../../keyspace/values/large-value.ts";
@@ -58,13 +58,6 @@ const old = new OldElements();
 const stepMembers = new Int32Array(STEP_ELEMENTS);
 const stepScores = new Float64Array(STEP_ELEMENTS);
 const savedName = scratchViewedRange();
-const digits = new Uint8Array(DOUBLE_CHARS_MAX);
-const savedScore: ViewedRange = {
-  source: digits,
-  view: new DataView(digits.buffer),
-  start: 0,
-  end: 0,
-};
 
 export function sortedSetRdbType(db: Database, p: number): number {
   return db.kindOf(p) === ZSET ? TYPE_SCORES : TYPE_LISTPACK;
@@ -128,10 +121,7 @@ export function saveMembers(
 }
 
 function saveMember(name: ViewedRange, score: number, to: RdbWriter): void {
-  if (to.elements !== null) {
-    savedScore.end = writeDouble(digits, 0, score);
-    if (to.offer(savedScore, name)) return;
-  }
+  if (to.readySink?.takeScored(name, score)) return;
   to.string(name.source, name.start, name.end, name.view);
   to.double(score);
 }
