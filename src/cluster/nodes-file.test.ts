@@ -12,12 +12,25 @@ function record(text: string): string {
 
 test("the last whole record counts, whatever is damaged before it or torn after it", () => {
   const [first, second, third] = ["first\n", "second\n", "third\n"].map(record);
-  assert.equal(lastSaved(BASE, first! + second + third!.slice(0, -2)), "second\n");
+  assert.equal(lastSaved(BASE, first! + second + third!.slice(0, -2)).text, "second\n");
   for (const damaged of [
     second!.replace("second", "sec0nd"),
     second!.replace("7 ", "700 "),
     "\0\0",
   ])
-    assert.equal(lastSaved(BASE, first! + damaged + third), "third\n");
-  assert.equal(lastSaved("another base\n", first!), "another base\n");
+    assert.equal(lastSaved(BASE, first! + damaged + third).text, "third\n");
+  assert.equal(lastSaved("another base\n", first!).text, "another base\n");
+});
+
+test("only the whole lines after the last record count, if they have its tag", () => {
+  const id = "a".repeat(40);
+  const line = (text: string, slot: number) =>
+    `${Number.parseInt(sha1Hex(latin1Bytes(BASE + text)).slice(0, 7), 16)} ${slot} node ${id}\n`;
+  const slots = (...parts: string[]) => lastSaved(BASE, parts.join("")).changes.map((c) => c.slot);
+  const [a, b] = ["a\n", "b\n"];
+  assert.deepEqual(slots(record(a), line(a, 1), record(b), line(b, 2), line(b, 3)), [2, 3]);
+  assert.deepEqual(slots(record(a), line(a, 1), line(a, 2).slice(0, -1)), [1]);
+  assert.deepEqual(slots(record(a), line(a, 1), record(b).replace("b\n", "c\n"), line(b, 2)), [1]);
+  assert.deepEqual(slots(record(a), line(a, 1), record(a), line(a, 16_384)), []);
+  assert.deepEqual(lastSaved("another base\n", record(a) + line(a, 1)).changes, []);
 });

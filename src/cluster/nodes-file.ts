@@ -5,6 +5,7 @@
  *
  * A log record is a line `<length> <sum>`, then the full text of nodes.conf. The sum is the SHA-1
  * of the file's text followed by the record's, so a log is invalid with any other nodes.conf.
+ * Serving threads append shorter lines to a record: see `topology/slot-changes.ts`.
  */
 
 import { latin1Bytes } from "../base/bytes.ts";
@@ -12,12 +13,24 @@ import { mark } from "../base/mark.ts";
 import type { Disk, DiskFile, Done, Opened } from "../env/files/disk.ts";
 import { saveFile } from "../env/files/save-file.ts";
 import { sha1Hex } from "../env/sha1.ts";
+import { parseSlotChanges, type SlotChange } from "../topology/slot-changes.ts";
 import type { Save } from "./state/host.ts";
 
 const RECORDS_MAX = 100;
 
-/** `base` is the text of the file at `path`, which is synced to disk. */
-type Log = { readonly path: string; readonly base: string; file: DiskFile | null; records: number };
+type Log = {
+  readonly path: string;
+  /** The text of the file at `path`, which is synced to disk. */
+  readonly base: string;
+  /** Null until its first record. */
+  file: DiskFile | null;
+  records: number;
+  /** Of its last record. */
+  tag: number;
+};
+
+/** The text of nodes.conf, and the changes that were logged after it. */
+export type SavedText = { readonly text: string; readonly changes: readonly SlotChange[] };
 
 export function logOf(path: string): string {
   return `${path}.wal`;
@@ -27,26 +40,30 @@ function sumOf(base: string, text: string): string {
   return sha1Hex(latin1Bytes(base + text));
 }
 
-/** The most recently saved text, given the contents of the file and of its log. */
-export function lastSaved(base: string, log: string): string {
-  let last = base;
+function tagOf(sum: string): number {
+  return Number.parseInt(sum.slice(0, 7), 16);
+}
+
+/** What was saved last, given the contents of the file and of its log. */
+export function lastSaved(base: string, log: string): SavedText {
+  let last = { text: base, tag: -1, end: log.length };
   const head = /(\d+) ([0-9a-f]{40})\n/g;
   for (let found = head.exec(log); found !== null; found = head.exec(log)) {
     const text = log.slice(head.lastIndex, head.lastIndex + Number(found[1]));
     // Skip a torn or damaged record. Each holds the full text, so later ones are still valid.
     if (sumOf(base, text) !== found[2]) continue;
     head.lastIndex += text.length;
-    last = text;
+    last = { text, tag: tagOf(found[2]), end: head.lastIndex };
   }
-  return last;
+  return { text: last.text, changes: parseSlotChanges(log.slice(last.end), last.tag) };
 }
 
-export function readNodesFile(disk: Disk, path: string): Opened<string> {
+export function readNodesFile(disk: Disk, path: string): Opened<SavedText> {
   const base = disk.readText(path);
   if (!base.ok) return base;
   const log = disk.readText(logOf(path));
-  if (!log.ok) return log.isMissing ? base : log;
-  return { ok: true, file: lastSaved(base.file, log.file) };
+  if (!log.ok && !log.isMissing) return log;
+  return { ok: true, file: lastSaved(base.file, log.ok ? log.file : "") };
 }
 
 /** One save at a time. */
@@ -57,6 +74,16 @@ export class NodesFile {
 
   constructor(disk: Disk) {
     this.disk = disk;
+  }
+
+  get isLogOpen(): boolean {
+    return Boolean(this.log?.file);
+  }
+
+  /** Between two saves. Null if the log is closed, or cannot be lent. See `Lendable`. */
+  lend(recall: () => void): { readonly descriptor: number; readonly tag: number } | null {
+    const descriptor = this.log?.file?.lend(recall) ?? -1;
+    return descriptor < 0 ? null : { descriptor, tag: this.log!.tag };
   }
 
   save(path: string, text: string, how: Save, done: Done): void {
@@ -85,8 +112,10 @@ export class NodesFile {
       }
       log.file = opened.file;
     }
-    const record = latin1Bytes(`${text.length} ${sumOf(log.base, text)}\n${text}`);
+    const sum = sumOf(log.base, text);
+    const record = latin1Bytes(`${text.length} ${sum}\n${text}`);
     log.records++;
+    log.tag = tagOf(sum);
     const error = log.file.appendNow(record);
     if (error === null && mustSync) log.file.sync(end);
     else end(error);
@@ -98,12 +127,13 @@ export class NodesFile {
     this.closeLog();
     saveFile(disk, path, text, (problem) => {
       const error = problem ?? (hasLog ? disk.remove(logOf(path)) : null);
-      if (error === null) this.log = { path, base: text, file: null, records: 0 };
+      if (error === null) this.log = { path, base: text, file: null, records: 0, tag: 0 };
       done(error);
     });
   }
 
-  private closeLog(): void {
+  /** The next save replaces nodes.conf. */
+  closeLog(): void {
     this.log?.file?.close();
     this.log = null;
   }

@@ -100,10 +100,10 @@ function planCluster(config: Config, world: MemberWorld, log: Log): MemberPlan |
   const read = readNodesFile(world.disk, config.host.resolvePath(config.dir, name));
   if (!read.ok && !read.isMissing) return `cluster-config-file ${name}: ${read.error}`;
   // An empty file means a new node. Beside data it means that the node has lost its identity.
-  if (read.ok && read.file === "" && hasData(world.disk, config))
+  if (read.ok && read.file.text === "" && hasData(world.disk, config))
     return `cluster-config-file ${name} is empty. Put back a copy, or remove the file to start as a new node.`;
-  const text = read.ok ? read.file : "";
-  const saved = text === "" ? null : parseNodesConf(text, config.flag("tls-cluster"));
+  const { changes, text } = read.ok ? read.file : { text: "", changes: [] };
+  const saved = text === "" ? null : parseNodesConf(text, config.flag("tls-cluster"), changes);
   if (typeof saved === "string") {
     return (
       `Unrecoverable error: corrupted cluster config file "${name}", ${saved}. ` +

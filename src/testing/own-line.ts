@@ -12,6 +12,7 @@ export function ownLine(runner: Runner): SavedNode | undefined {
 export function savedNodes(runner: Runner): readonly SavedNode[] {
   // In this order, a file that is replaced meanwhile is newer than the log.
   const log = runner.readFile(logOf(runner.nodesFile));
-  const saved = parseNodesConf(lastSaved(runner.readFile(runner.nodesFile), log), false);
+  const { changes, text } = lastSaved(runner.readFile(runner.nodesFile), log);
+  const saved = parseNodesConf(text, false, changes);
   return typeof saved === "string" ? [] : saved.nodes;
 }

@@ -27,6 +27,7 @@ import {
   shownAddress,
 } from "../../topology/client-address.ts";
 import { clientPort } from "../../topology/cluster-map.ts";
+import type { SlotChange } from "../../topology/slot-changes.ts";
 import { isNodeId } from "../bus/codec.ts";
 import {
   NODE_FAIL,
@@ -228,8 +229,15 @@ function openSlots({ slots: { migrating, importing } }: View): string {
   return text;
 }
 
-/** Returns the contents, or an error. With `tlsCluster`, the port in old files is the TLS port. */
-export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster | string {
+/**
+ * Returns the contents after these later changes, or an error. With `tlsCluster`, the port in old
+ * files is the TLS port.
+ */
+export function parseNodesConf(
+  text: string,
+  tlsCluster: boolean,
+  changes: readonly SlotChange[] = [],
+): SavedCluster | string {
   const saved: SavedCluster = { nodes: [], currentEpoch: 0, lastVoteEpoch: 0, released: [] };
   for (const [index, line] of text.split("\n").entries()) {
     const fields = line.split(/\s+/).filter((field) => field !== "");
@@ -239,8 +247,24 @@ export function parseNodesConf(text: string, tlsCluster: boolean): SavedCluster 
     if (wrong !== null) return `line ${index + 1}: ${wrong}`;
   }
   if (isCutOff(text)) return "its last line is cut off";
-  const selves = saved.nodes.filter(({ flags }) => (flags & NODE_MYSELF) !== 0).length;
-  return selves === 1 ? saved : `${selves} nodes are marked as myself`;
+  const selves = saved.nodes.filter(({ flags }) => (flags & NODE_MYSELF) !== 0);
+  if (selves.length !== 1) return `${selves.length} nodes are marked as myself`;
+  for (const change of changes) applyChange(saved, selves[0]!, change);
+  return saved;
+}
+
+function applyChange(saved: SavedCluster, myself: SavedNode, { id, slot, verb }: SlotChange): void {
+  myself.migrating = myself.migrating.filter(([one]) => one !== slot);
+  myself.importing = myself.importing.filter(([one]) => one !== slot);
+  if (verb !== "node") {
+    myself[verb].push([slot, id]);
+    return;
+  }
+  if (myself.slots.includes(slot)) saved.released.push(slot);
+  for (const node of saved.nodes) {
+    node.slots = node.slots.filter((one) => one !== slot);
+    if (node.id === id) node.slots.push(slot);
+  }
 }
 
 /** A hand-written file may lack the last newline, and the final `vars` line. */

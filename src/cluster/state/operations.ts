@@ -5,6 +5,7 @@
 import { normalIp } from "../../base/ip-address.ts";
 import { PORT_MAX, SLOTS } from "../../limits.ts";
 import { INVALID_SLOT } from "../../protocol/errors.ts";
+import type { SlotChange } from "../../topology/slot-changes.ts";
 import { NODE_FAIL, NODE_HANDSHAKE, NODE_MEET } from "../bus/packet.ts";
 import { NO_COPY, NO_NEW_TERM, type ShardSync } from "../sync/shard-sync.ts";
 import type { FailureDetector } from "./failure.ts";
@@ -135,31 +136,55 @@ export class Operations {
       return `ERR Can't assign hashslot ${slot} to a different node while I still hold keys for this hash slot.`;
     }
     if (keys === 0) slots.setMigrating(slot, null);
-    slots.assign(slot, node);
-    // A snapshot, or a replica that lags, may still have the keys that have left.
-    if (wasOwn && node !== myself) this.#view.release([slot]);
-    this.#view.changed();
-    if (node === myself && slots.importing.has(slot)) {
-      const from = slots.importing.get(slot)!;
-      this.#view.imported.set(slot, { from, shardId: from.shardId, atMs: this.#view.nowMs });
-      slots.setImporting(slot, null);
-      if (this.#isNewest()) this.#role.claimImported();
-      else this.#role.claim(true);
-    } else if (wasOwn && myself.slotCount === 0 && settings.allowReplicaMigration) {
+    if (this.#assign(slot, node)) this.#claimImported();
+    else if (wasOwn && myself.slotCount === 0 && settings.allowReplicaMigration)
       this.#role.follow(node);
-    }
     return null;
   }
 
+  /** The SETSLOT commands that serving threads have checked and run. */
+  adopt(changes: readonly SlotChange[]): void {
+    const { nodes, slots } = this.#view;
+    let hasImported = false;
+    for (const { id, slot, verb } of changes) {
+      const node = nodes.find(id)!;
+      if (verb === "migrating") slots.setMigrating(slot, node);
+      else if (verb === "importing") slots.setImporting(slot, node);
+      else if (this.#assign(slot, node)) hasImported = true;
+    }
+    this.#view.changed();
+    if (hasImported) this.#claimImported();
+  }
+
+  /** True if that ends an import. */
+  #assign(slot: number, node: ClusterNode): boolean {
+    const view = this.#view;
+    const { myself, slots } = view;
+    // A snapshot, or a replica that lags, may still have the keys that have left.
+    if (slots.ownerOf(slot) === myself && node !== myself) view.release([slot]);
+    slots.assign(slot, node);
+    view.changed();
+    const from = node === myself ? slots.importing.get(slot) : undefined;
+    if (from === undefined) return false;
+    view.imported.set(slot, { from, shardId: from.shardId, atMs: view.nowMs });
+    slots.setImporting(slot, null);
+    return true;
+  }
+
+  #claimImported(): void {
+    if (this.isNewest) this.#role.claimImported();
+    else this.#role.claim(true);
+  }
+
   /** Whether no other claim is as new as this node's. */
-  #isNewest(): boolean {
+  get isNewest(): boolean {
     const { myself, greatestEpoch } = this.#view;
     return myself.configEpoch !== 0 && myself.configEpoch === greatestEpoch;
   }
 
   /** What BUMPEPOCH answers. */
   bumpEpoch(): string {
-    const isBumped = !this.#isNewest();
+    const isBumped = !this.isNewest;
     if (isBumped) this.#role.claim(true);
     return `${isBumped ? "BUMPED" : "STILL"} ${this.#view.myself.configEpoch}`;
   }

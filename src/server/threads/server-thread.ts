@@ -159,6 +159,7 @@ export class ServerThread {
       indexes: this.openIndexes(),
       ...{ channels, memory, scripts, running, tracking, users },
       functions: scripts.functions,
+      cluster: this.openCluster(parts),
     });
     this.rates = new Rates(context.ownRows().stats, context.store.clock.monotonicMs());
     this.housekeeper = this.openHousekeeper();
@@ -342,6 +343,24 @@ export class ServerThread {
     return (store.indexes = new Indexes(store, sideTables, dispatcher.memory, readContent));
   }
 
+  private openCluster({ slotChanges }: ThreadParts): Services["cluster"] {
+    const { host, main } = this;
+    return {
+      slotChanges,
+      descriptors: host.devices.descriptors,
+      isBehind: () => this.context.controlLog.isBehind(),
+      ask: (order, done) => {
+        const timeoutMs = "timeoutMs" in order ? order.timeoutMs : undefined;
+        if (timeoutMs === undefined) return main.ask(CLUSTER, order, done);
+        awaitReplicas(this.context, host, timeoutMs, (haveCaughtUp) => {
+          if (haveCaughtUp) main.ask(CLUSTER, order, done);
+          else done({ kind: "error", text: NO_REPLICAS_ERROR });
+        });
+      },
+      publish: (channel, message, isSharded) => this.spread({ channel, message, isSharded }),
+    };
+  }
+
   private openNodeLinks(): NodeLinks {
     const { context, host } = this;
     return new NodeLinks({
@@ -360,23 +379,20 @@ export class ServerThread {
   private services(
     parts: Pick<
       Services,
-      "channels" | "functions" | "indexes" | "memory" | "scripts" | "running" | "tracking" | "users"
+      | "channels"
+      | "cluster"
+      | "functions"
+      | "indexes"
+      | "memory"
+      | "scripts"
+      | "running"
+      | "tracking"
+      | "users"
     >,
   ): Services {
     const { host, main } = this;
     return {
       ...parts,
-      cluster: {
-        ask: (order, done) => {
-          const timeoutMs = "timeoutMs" in order ? order.timeoutMs : undefined;
-          if (timeoutMs === undefined) return main.ask(CLUSTER, order, done);
-          awaitReplicas(this.context, host, timeoutMs, (haveCaughtUp) => {
-            if (haveCaughtUp) main.ask(CLUSTER, order, done);
-            else done({ kind: "error", text: NO_REPLICAS_ERROR });
-          });
-        },
-        publish: (channel, message, isSharded) => this.spread({ channel, message, isSharded }),
-      },
       nodes: this.openNodeLinks(),
       quorum: { ask: (order, done) => main.ask(QUORUM, order, done) },
       peers: this.hosting.openPeers(this.context),

@@ -3,6 +3,7 @@ import type { IoPath, Link, LinkHandler, LoopUse } from "../../env/env.ts";
 import type { OomScoreFile } from "../../env/process/oom-score.ts";
 import type { Devices } from "../../env/world.ts";
 import type { LockCounters, Waiting } from "../../memory/lock.ts";
+import type { SlotChanges } from "../../topology/slot-changes.ts";
 import type { ContextParts } from "../context.ts";
 import type { FileLocks } from "../file-locks.ts";
 import type { Hosting } from "../hosting.ts";
@@ -78,6 +79,7 @@ export type ThreadParts = Subsystems &
     readonly clientMemory: SharedArrayBuffer;
     readonly mailboxes: SharedArrayBuffer;
     readonly eventQueues: SharedArrayBuffer;
+    readonly slotChanges: SlotChanges;
     readonly waiting: Waiting;
     readonly counters: LockCounters;
   };
