@@ -134,6 +134,8 @@ export const H_SLOT_ROWS = 142;
 export const H_LISTENERS = 146;
 /** Not 0 while writes to some keys must wait: see `keyspace/watch/migrating-keys.ts`. */
 export const H_HELD = 150;
+/** 1 if a command may be waiting for a MIGRATE to end. */
+export const H_HELD_WAITING = 143;
 /** Incremented whenever a database is flushed or swapped. */
 export const H_FLUSHES = 158;
 /** The number of large values that wait to be freed, across shards. */

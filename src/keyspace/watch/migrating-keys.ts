@@ -8,7 +8,7 @@
  * Two bits of H_HELD say that a snapshot may make writes wait too: see kept-values.ts.
  */
 import type { Args } from "../../base/args.ts";
-import { H_HELD } from "../../memory/layout.ts";
+import { H_HELD, H_HELD_WAITING } from "../../memory/layout.ts";
 import type { StoreContext } from "../context.ts";
 import type { Database } from "../database.ts";
 import type { KeyWrite } from "../hooks.ts";
@@ -47,17 +47,31 @@ export function holdKey(db: Database, args: Args, i: number): number {
   return interest.versionOf(row);
 }
 
-/** Whether MIGRATE is sending any key. */
-export function isAnyMigrating({ control }: StoreContext): boolean {
+function hasHolds(control: Int32Array): boolean {
   return (control[H_HELD]! & ~SNAPSHOT_BITS) !== 0;
 }
 
-/** Whether MIGRATE is sending the key in argument `i`. */
+/** Whether MIGRATE is sending any key. If so, parked sessions retry when one ends. */
+export function isAnyMigrating({ control }: StoreContext): boolean {
+  if (!hasHolds(control)) return false;
+  Atomics.store(control, H_HELD_WAITING, 1);
+  // The last key may have been freed before that, and nobody would wake the caller.
+  return (Atomics.load(control, H_HELD) & ~SNAPSHOT_BITS) !== 0;
+}
+
+/** Likewise for the key in argument `i`, whose shard the caller has locked. */
 export function isKeyMigrating(db: Database, args: Args, i: number): boolean {
-  if (!isAnyMigrating(db.store)) return false;
-  const { interest } = db.store;
+  const { control, interest } = db.store;
+  if (!hasHolds(control)) return false;
   const row = interest.find(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
-  return row !== 0 && interest.word(row, I_HELD) !== 0;
+  if (row === 0 || interest.word(row, I_HELD) === 0) return false;
+  Atomics.store(control, H_HELD_WAITING, 1);
+  return true;
+}
+
+/** After `freeKey`: whether the caller must resume the parked sessions. */
+export function takeWaiting({ control }: StoreContext): boolean {
+  return Atomics.exchange(control, H_HELD_WAITING, 0) !== 0;
 }
 
 /**
@@ -81,7 +95,7 @@ export function heldVersion(db: Database, args: Args, i: number): number {
   return interest.versionOf(row);
 }
 
-/** Releases a key and returns its version. The caller resumes the sessions that wait. */
+/** Releases a key and returns its version. */
 export function freeKey(db: Database, args: Args, i: number): number {
   const { control, interest } = db.store;
   const shard = db.store.shardOf(args.slot[i]!);
