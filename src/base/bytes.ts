@@ -118,7 +118,8 @@ export function copyWords(
   for (const pairs = length - 15; i < pairs; i += 16) {
     const first = from.getFloat64(start + i, true);
     const second = from.getFloat64(start + i + 8, true);
-    if (Number.isNaN(first) || Number.isNaN(second)) break;
+    // Maglev would box each double for Number.isNaN.
+    if (!(first < second || first >= second)) break;
     to.setFloat64(at + i, first, true);
     to.setFloat64(at + i + 8, second, true);
   }

@@ -155,7 +155,11 @@ export class RequestText implements CommandWriter {
     let at = this.length;
     bytes[at++] = marker;
     if (value < 10) bytes[at++] = 48 + value;
-    else at = writeDecimal(bytes, at, value);
+    else if (value < 100) {
+      const tens = (value / 10) | 0;
+      bytes[at++] = 48 + tens;
+      bytes[at++] = 48 + value - 10 * tens;
+    } else at = writeDecimal(bytes, at, value);
     bytes[at] = 13;
     bytes[at + 1] = 10;
     this.length = at + 2;

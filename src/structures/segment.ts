@@ -16,7 +16,7 @@ import type { Heap } from "../memory/heap.ts";
 import { CHUNK_SHIFT, H_HASH_KEY_0, H_HASH_KEY_1, UNIT_MASK } from "../memory/layout.ts";
 import type { Work } from "../memory/work.ts";
 import type { ExpiryMarks } from "./expiry-marks.ts";
-import { FLAG_EXPIRY, FLAG_LONG, formOffset, keyOffset } from "./record.ts";
+import { FLAG_EXPIRY, FLAG_LONG, formOffset, HEADER_BYTES, keyOffset } from "./record.ts";
 
 /** Capacities are closest together near 70, the typical slot size with a million keys. */
 const CAPACITIES = [4, 6, 9, 12, 16, 24, 34, 48, 62, 76, 100, 140, 203, 270, 408, 512];
@@ -60,6 +60,7 @@ export const NO_EXPIRY = -1;
  */
 const LONG_RUN = 32;
 const REMOVED_SHIFT = 3;
+const LINE_BYTES = 64;
 
 /** Per-thread operations on the segments of all tables. */
 export class Segments {
@@ -286,6 +287,19 @@ export class Segments {
   warm(records: Int32Array, count: number): void {
     let seen = 0;
     for (let k = 0; k < count; k++) seen ^= this.headOf(records[k]!);
+    this.seen = seen;
+  }
+
+  /** Like `warm`, for the next two cache lines of records that will be read to their end. */
+  warmRest(records: Int32Array, count: number): void {
+    let seen = 0;
+    for (let k = 0; k < count; k++) {
+      const p = records[k]!;
+      const u8 = this.u8[p >>> CHUNK_SHIFT]!;
+      const at = (p & UNIT_MASK) << 3;
+      const last = HEADER_BYTES + this.recordBytes(p) - 1;
+      seen ^= u8[at + Math.min(last, LINE_BYTES)]! ^ u8[at + Math.min(last, 2 * LINE_BYTES)]!;
+    }
     this.seen = seen;
   }
 

@@ -100,6 +100,7 @@ export function scanUnordered(
   from: number,
   bytes: number,
   visit: (p: number) => void,
+  readsValues = false,
 ): number {
   if (root === 0) return HASH_END;
   const { segments } = table;
@@ -113,6 +114,7 @@ export function scanUnordered(
   // These loads do not wait for one another, so their cache misses overlap.
   let total = 0;
   for (let k = 0; k < count; k++) total += segments.recordBytes(listed[k]!);
+  if (readsValues) segments.warmRest(listed, count);
   const width = total <= bytes ? span : Math.ceil(span * Math.max(bytes / total, 1 / SCAN_PARTS));
   const next = Math.min(from + width, first + span);
   const isWhole = next - from === span;

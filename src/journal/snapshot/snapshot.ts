@@ -320,7 +320,8 @@ export class Snapshot {
     };
     for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
       if (left <= 0 || this.parts.length > 0 || !this.pinned.isEmpty) break;
-      hash = scanUnordered(table, kept.tables.rootOf(index, slot), hash, BYTES_PER_SCAN, visit);
+      const root = kept.tables.rootOf(index, slot);
+      hash = scanUnordered(table, root, hash, BYTES_PER_SCAN, visit, true);
       if (hash < HASH_END) continue;
       hash = 0;
       index = index < last ? this.nextDatabase(index) : 0;
