@@ -292,6 +292,12 @@ export class ClusterMap implements Router {
     return rowState(this.slots[slot]!) >= SLOT_MIGRATING;
   }
 
+  /** Whether `decideOpen` needs to know which keys of a request are here. */
+  dependsOnKeys(slot: number, routing: number): boolean {
+    if (!this.isOpen(slot) || (routing & (ROUTE_MIGRATE | ROUTE_CHANNEL)) !== 0) return false;
+    return rowState(this.slots[slot]!) !== SLOT_IMPORTING || (routing & ROUTE_IMPORT) === 0;
+  }
+
   /**
    * For a request that `explain` lets pass, with its slot on its way and locked: so many of its
    * keys are here, and so many are not.
@@ -303,10 +309,9 @@ export class ClusterMap implements Router {
     here: number,
     missing: number,
   ): string | null {
-    if (missing === 0 || (routing & (ROUTE_MIGRATE | ROUTE_CHANNEL)) !== 0) return null;
+    if (missing === 0 || !this.dependsOnKeys(slot, routing)) return null;
     const row = this.slots[slot]!;
-    if (rowState(row) === SLOT_IMPORTING)
-      return here + missing > 1 && (routing & ROUTE_IMPORT) === 0 ? TRYAGAIN : null;
+    if (rowState(row) === SLOT_IMPORTING) return here + missing > 1 ? TRYAGAIN : null;
     return here > 0 ? TRYAGAIN : this.#lead(viewer, ask, slot, rowTarget(row));
   }
 

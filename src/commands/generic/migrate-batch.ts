@@ -3,7 +3,7 @@
 import type { Args } from "../../base/args.ts";
 import { tryClaim } from "../../base/working-memory.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { freeKey, holdKey, isKeyMigrating } from "../../keyspace/watch/migrating-keys.ts";
+import { freeKey, HELD_ALREADY, holdKey, NO_MEMORY } from "../../keyspace/watch/migrating-keys.ts";
 import { RequestText } from "../../protocol/request-text.ts";
 import type { Server } from "../core/session.ts";
 import { found, isString, readString } from "../string/value.ts";
@@ -68,11 +68,15 @@ export class Batch {
     const { db, keys } = this;
     for (let i = 0; i < keys.count; i++) {
       const p = db.findRead(keys, i);
-      // Other MIGRATEs have released these keys, so a key that is still migrating is a duplicate.
-      if (p === 0 || isKeyMigrating(db, keys, i)) continue;
+      if (p === 0) continue;
+      const version = holdKey(db, keys, i);
+      // Other MIGRATEs have released these keys, so this is a duplicate.
+      if (version === HELD_ALREADY) continue;
+      if (version === NO_MEMORY) return false;
       const isJoined =
         joinsStrings && isString(db, p) && keys.length(i) + db.valueLength(p) <= SHORT_BYTES_MAX;
-      if (!(isJoined ? this.join(i, p) : this.hold(i, p, isReplacing))) return false;
+      if (isJoined) this.join({ i, version }, p);
+      else if (!this.take({ i, version }, p, isReplacing, true)) return false;
       const isFull = this.joined.length === JOINED_KEYS_MAX || strings.length >= PART_BYTES;
       if (isFull && !this.endJoined(isReplacing)) return false;
     }
@@ -87,32 +91,34 @@ export class Batch {
 
   /** Holds key `i` again, whose record is `p`. False if out of memory. */
   add(i: number, p: number, isReplacing: boolean, mayGoInPieces: boolean): boolean {
-    const isAdded = mayGoInPieces
-      ? this.hold(i, p, isReplacing)
-      : this.holdWhole(i, p, isReplacing);
+    const version = holdKey(this.db, this.keys, i);
+    const isAdded = version >= 0 && this.take({ i, version }, p, isReplacing, mayGoInPieces);
     this.cut();
     return isAdded;
   }
 
-  private hold(i: number, p: number, isReplacing: boolean): boolean {
+  /** Takes a key that has just been held. If memory runs out, it frees the key and returns false. */
+  private take(held: Held, p: number, isReplacing: boolean, mayGoInPieces: boolean): boolean {
     const { cluster, db, keys } = this;
-    const slot = keys.slot[i]!;
+    const slot = keys.slot[held.i]!;
     const isMigrating = cluster?.isOpen(slot) === true && cluster.isOfShard(slot);
-    if (!isMigrating || this.isCopy || !goesInPieces(db, p))
-      return this.holdWhole(i, p, isReplacing);
-    const version = holdKey(db, keys, i);
-    if (version >= 0) this.inPieces.push({ i, version });
-    return version >= 0;
+    if (mayGoInPieces && isMigrating && !this.isCopy && goesInPieces(db, p)) {
+      this.inPieces.push(held);
+      return true;
+    }
+    // It is listed first, so that `release` frees it even if the payload is refused by a throw.
+    this.whole.push(held);
+    if (this.putWhole(held.i, p, isReplacing)) return true;
+    this.whole.pop();
+    freeKey(db, keys, held.i);
+    return false;
   }
 
-  private holdWhole(i: number, p: number, isReplacing: boolean): boolean {
+  private putWhole(i: number, p: number, isReplacing: boolean): boolean {
     const { db, keys } = this;
     const payload = lendPayload(db, p);
     // The claim adds up the short payloads of many keys.
     if (payload === null || !tryClaim(payload.length)) return false;
-    const version = holdKey(db, keys, i);
-    if (version < 0) return false;
-    this.whole.push({ i, version });
     text.reserve(keys.length(i) + payload.length + FRAMING_BYTES);
     text.begin(isReplacing ? 5 : 4);
     text.text(this.cluster === null ? "RESTORE" : "RESTORE-ASKING");
@@ -123,16 +129,14 @@ export class Batch {
     return true;
   }
 
-  private join(i: number, p: number): boolean {
-    const version = holdKey(this.db, this.keys, i);
-    if (version < 0) return false;
-    this.joined.push({ i, version });
+  private join(held: Held, p: number): void {
+    const { i } = held;
+    this.joined.push(held);
     this.putKey(strings, i, p);
     readString(this.db, p);
     if (found.source === this.db.bytesOf(p))
       strings.put(found.source, this.db.viewOf(p), found.start, found.end);
     else strings.word(found.source, found.start, found.end);
-    return true;
   }
 
   /** Writes the name and the TTL of a key. */

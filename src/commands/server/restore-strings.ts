@@ -48,9 +48,11 @@ function restoreStrings(db: Database, args: Args, reply: Reply): void {
   }
   const isReplacing = args.is(1, "REPLACE");
   const count = (args.count - FIRST) / WORDS_PER_KEY;
+  const slot = args.slot[FIRST]!;
+  const total = db.store.table.count(db.tables.rootOf(slot)) + count;
   let stored = 0;
   while (stored < count && restoreString(db, args, FIRST + stored * WORDS_PER_KEY, isReplacing))
-    if (++stored === 1) db.tables.reserveKeys(args.slot[FIRST]!, count);
+    if (++stored === 1) db.tables.reserveKeys(slot, total);
   reply.integer(stored);
 }
 

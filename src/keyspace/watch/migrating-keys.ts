@@ -37,11 +37,16 @@ export function isHeldForSnapshot({ control }: StoreContext): boolean {
   return (control[H_HELD]! & BY_SNAPSHOT) !== 0;
 }
 
-/** Makes key `i` read-only, under its shard's lock. Returns its version, or -1 without memory. */
+/** Results of `holdKey`, beside a version. */
+export const NO_MEMORY = -1;
+export const HELD_ALREADY = -2;
+
+/** Makes key `i` read-only, under its shard's lock, and returns its version. */
 export function holdKey(db: Database, args: Args, i: number): number {
   const { control, interest } = db.store;
   const row = interest.need(db.store.shardOf(args.slot[i]!), db.index, args.range(i));
-  if (row === 0) return -1;
+  if (row === 0) return NO_MEMORY;
+  if (interest.word(row, I_HELD) !== 0) return HELD_ALREADY;
   interest.setWord(row, I_HELD, 1);
   Atomics.add(control, H_HELD, 1);
   return interest.versionOf(row);

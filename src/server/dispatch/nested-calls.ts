@@ -190,10 +190,11 @@ export class NestedCalls {
   lockedRedirect(session: Session, command: Command, args: Args): string | null {
     const { context, keys } = this;
     const redirect = this.redirect(session, command, args);
-    const isOpen = keys.count > 0 && context.cluster?.isOpen(args.slot[keys.at[0]!]!) === true;
-    if (redirect !== null || !isOpen) return redirect;
+    if (redirect !== null || keys.count === 0 || context.cluster === null) return redirect;
+    const routing = routingOf(session, command);
+    if (!context.cluster.dependsOnKeys(args.slot[keys.at[0]!]!, routing)) return null;
     const route = new Route(context, session);
-    return route.add(args, keys, routingOf(session, command)) ?? route.decide();
+    return route.add(args, keys, routing) ?? route.decide();
   }
 
   /**
