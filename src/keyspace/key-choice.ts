@@ -1,4 +1,5 @@
 /** A subset of a store's keys, across all databases. */
+import type { SlotRange } from "../base/slot-ranges.ts";
 import { SLOTS } from "../limits.ts";
 
 /** A key is chosen if both `hasSlot` and `hasName` accept it. */
@@ -12,13 +13,13 @@ export type KeyChoice = {
 export const ALL_KEYS: KeyChoice = { hasSlot: () => true, hasName: () => true };
 export const NO_KEYS: KeyChoice = { hasSlot: () => false, hasName: () => false };
 
-export function keysOfSlots(slots: readonly number[]): KeyChoice {
+export function keysOfSlots(ranges: readonly SlotRange[]): KeyChoice {
   const marks = new Uint8Array(SLOTS);
   const bounds = { first: SLOTS, end: 0 };
-  for (const slot of slots) {
-    marks[slot] = 1;
-    bounds.first = Math.min(bounds.first, slot);
-    bounds.end = Math.max(bounds.end, slot + 1);
+  for (const [first, last] of ranges) {
+    marks.fill(1, first, last + 1);
+    bounds.first = Math.min(bounds.first, first);
+    bounds.end = Math.max(bounds.end, last + 1);
   }
   return { bounds, hasSlot: (slot) => marks[slot] === 1, hasName: () => true };
 }

@@ -1,6 +1,6 @@
 /** TRIMSLOTS, which a Redis primary sends to its replicas once it has migrated slots. */
 import type { Args } from "../../base/args.ts";
-import { type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
+import type { SlotRange } from "../../base/slot-ranges.ts";
 import { keysOfSlots } from "../../keyspace/key-choice.ts";
 import { NOT_AN_INTEGER } from "../../protocol/errors.ts";
 import { readRanges } from "../cluster/migration.ts";
@@ -42,7 +42,7 @@ export const TRIMSLOTS: CommandSpec = {
     const ranges = readSlots(args);
     if (typeof ranges === "string") return reply.error(ranges);
     if (!session.isApplying) return reply.error(FROM_PRIMARY_ONLY);
-    flushChosen(db, db.databases, keysOfSlots(slotsIn(ranges)));
+    flushChosen(db, db.databases, keysOfSlots(ranges));
     reply.ok();
   },
 };

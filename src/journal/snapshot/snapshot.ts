@@ -190,9 +190,11 @@ export class Snapshot {
 
   /** The first chosen slot in `first..end`, else `end`. */
   private chosenFrom(first: number, end: number): number {
-    let slot = first;
-    while (slot < end && !this.choice.hasSlot(slot)) slot++;
-    return slot;
+    const { bounds, hasSlot } = this.choice;
+    const stop = Math.min(end, bounds?.end ?? end);
+    for (let slot = Math.max(first, bounds?.first ?? 0); slot < stop; slot++)
+      if (hasSlot(slot)) return slot;
+    return end;
   }
 
   get shardsLeft(): number {
@@ -312,7 +314,6 @@ export class Snapshot {
     const last = databases.findLastIndex((db) => kept.tables.hasTables(db.index));
     let slot = control[row + S_SAVED_SLOT]!;
     let index = control[row + S_SAVED_DATABASE]!;
-    let hash = control[row + S_SAVED_HASH]! >>> 0;
     let left = KEYS_PER_LOCK;
     const visit = (pointer: number): void => {
       left--;
@@ -321,15 +322,16 @@ export class Snapshot {
     for (let looks = 0; slot < end && looks < SLOTS_PER_LOCK; looks++) {
       if (left <= 0 || this.parts.length > 0 || !this.pinned.isEmpty) break;
       const root = kept.tables.rootOf(index, slot);
-      hash = scanUnordered(table, root, hash, BYTES_PER_SCAN, visit, true);
-      if (hash < HASH_END) continue;
-      hash = 0;
+      const from = control[row + S_SAVED_HASH]! >>> 0;
+      const next = scanUnordered(table, root, from, BYTES_PER_SCAN, visit, true);
+      // HASH_END wraps to 0, where the next table begins.
+      control[row + S_SAVED_HASH] = next;
+      if (next < HASH_END) continue;
       index = index < last ? this.nextDatabase(index) : 0;
       if (index === 0) slot = this.chosenFrom(slot + 1, end);
     }
     control[row + S_SAVED_SLOT] = slot;
     control[row + S_SAVED_DATABASE] = index;
-    control[row + S_SAVED_HASH] = hash | 0;
     // The shard is not done while large values are pending, since writers must go on preserving
     // their unwritten parts.
     return slot === end && this.parts.length === 0;

@@ -26,6 +26,8 @@ import { type Place, Sieve, slotSelection } from "./sieve.ts";
 const REUSED_BYTES_MAX = 1 << 20;
 /** With smaller parts or shorter turns, passing them on would cost as much as their keys. */
 const PART_BYTES = 1 << 16;
+/** Parts grow from this size, so that the receiver begins while this code is still slow. */
+const FIRST_PART_BYTES = 1 << 12;
 const TURN_MS_MIN = 0.5;
 
 export class CopyFeed extends Feed implements Downstream {
@@ -89,7 +91,11 @@ export class CopyFeed extends Feed implements Downstream {
     const rebuilder = new Rebuilder(undefined, parts.context.store.budget);
     writer.elements = rebuilder;
     rebuilder.joinsStrings = filter.kind === "slots";
-    const flush = (done: Done): void => this.sendKeys(writer, rebuilder, 0, done);
+    let partBytes = FIRST_PART_BYTES;
+    const flush = (done: Done): void => {
+      partBytes = Math.min(2 * partBytes, PART_BYTES);
+      this.sendKeys(writer, rebuilder, 0, done);
+    };
     const end: Done = (error) => {
       if (error === null) journal.mark(() => this.endCopy());
       else this.fail(`its copy has failed: ${error}`);
@@ -112,7 +118,9 @@ export class CopyFeed extends Feed implements Downstream {
       isWanted,
       writer,
       strings: rebuilder,
-      pieceBytes: PART_BYTES,
+      get pieceBytes() {
+        return partBytes;
+      },
       turnMsMin: TURN_MS_MIN,
       begun,
       flush,

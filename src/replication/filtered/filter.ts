@@ -14,7 +14,7 @@
  */
 
 import { equalBytes, latin1Bytes } from "../../base/bytes.ts";
-import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
+import { isSlotRange, type SlotRange } from "../../base/slot-ranges.ts";
 import type { Position } from "../../commands/core/hosts/replication.ts";
 import type { LibraryInfo } from "../../commands/core/hosts/scripting.ts";
 import { ALL_KEYS, type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
@@ -53,7 +53,7 @@ export function namesOf({ functions, name }: LibraryInfo): string[] {
 }
 
 export function choiceOf(filter: Filter): KeyChoice {
-  if (filter.kind === "slots") return keysOfSlots(slotsIn(filter.ranges));
+  if (filter.kind === "slots") return keysOfSlots(filter.ranges);
   const prefixes = filter.prefixes.map((prefix) => latin1Bytes(prefix));
   return {
     hasSlot: () => true,

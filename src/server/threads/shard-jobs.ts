@@ -4,7 +4,7 @@
  * deletion delays only later jobs for the same slots.
  */
 
-import type { SlotRange } from "../../base/slot-ranges.ts";
+import { rangesOf, type SlotRange } from "../../base/slot-ranges.ts";
 import { dropClusterIndexes } from "../../commands/search/spanning/definition-upkeep.ts";
 import { type KeyChoice, keysOfSlots } from "../../keyspace/key-choice.ts";
 import { isAnyMigrating } from "../../keyspace/watch/migrating-keys.ts";
@@ -42,6 +42,8 @@ type JobHost = DropHost & Barrier;
 
 const RETRY_MS = 1;
 const LOADING_MS = 10;
+/** The clients that have waited for a hand-over get their redirects before keys are deleted. */
+const DROP_DELAY_MS = 10;
 
 export class ShardJobs {
   private readonly context: ThreadContext;
@@ -59,8 +61,7 @@ export class ShardJobs {
 
   run(job: ShardJob, done: (keys: number) => void): void {
     if (job.kind === "measure") {
-      const { tables } = this.context.store.databases[0]!;
-      done(job.ranges.reduce((sum, [first, last]) => sum + tables.slotRangeBytes(first, last), 0));
+      done(this.bytesOf(job.ranges));
     } else if (job.kind === "drop-indexes") {
       this.host.locked(
         () => dropClusterIndexes(this.context),
@@ -81,7 +82,7 @@ export class ShardJobs {
     if (this.mustWait(job)) {
       this.host.after(RETRY_MS, () => this.begin());
     } else if (job.kind === "empty" || job.kind === "visit") {
-      if (job.kind === "empty") this.empty(keysOfSlots(job.slots), done);
+      if (job.kind === "empty") this.empty(rangesOf(job.slots), done);
       else this.visit(done);
       this.tasks.shift();
       this.begin();
@@ -117,11 +118,22 @@ export class ShardJobs {
     return [...this.emptying].some(({ hasSlot }) => slots.some(hasSlot));
   }
 
-  private empty(choice: KeyChoice, done: (keys: number) => void): void {
-    const { context, host } = this;
+  private bytesOf(ranges: readonly SlotRange[]): number {
+    const { tables } = this.context.store.databases[0]!;
+    return ranges.reduce((sum, [first, last]) => sum + tables.slotRangeBytes(first, last), 0);
+  }
+
+  private empty(ranges: readonly SlotRange[], done: (keys: number) => void): void {
+    const choice = keysOfSlots(ranges);
     this.emptying.add(choice);
+    if (this.bytesOf(ranges) === 0) this.drop(choice, done);
+    else this.host.after(DROP_DELAY_MS, () => this.drop(choice, done));
+  }
+
+  private drop(choice: KeyChoice, done: (keys: number) => void): void {
+    const { context, host } = this;
     if ((context.gate.reasons & LOADING) !== 0) {
-      host.after(LOADING_MS, () => this.empty(choice, done));
+      host.after(LOADING_MS, () => this.drop(choice, done));
       return;
     }
     // Stop deleting if this node becomes a replica: its primary may send keys for these same slots.

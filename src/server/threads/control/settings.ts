@@ -4,7 +4,6 @@
  */
 
 import type { Users } from "../../../acl/users.ts";
-import { slotsIn } from "../../../base/slot-ranges.ts";
 import { NO_ID, type ReplicationView } from "../../../commands/core/hosts/replication.ts";
 import type { FileClaim, SettingsHost } from "../../../commands/core/hosts/server.ts";
 import type { Change, Config } from "../../../config/config.ts";
@@ -265,7 +264,7 @@ export class ThreadSettings implements SettingsHost {
 
   private slotsMove({ isArriving, isHeld, ranges }: ControlEntry & { kind: "slots-move" }): void {
     const { context, host, registry } = this.parts;
-    const { hasSlot } = keysOfSlots(slotsIn(ranges));
+    const { hasSlot } = keysOfSlots(ranges);
     context.store.isArriving = isArriving ? hasSlot : null;
     context.store.isForeign = context.store.isArriving;
     context.store.hiddenSlots.set("arriving", isArriving ? ranges : []);
