@@ -6,6 +6,8 @@ import type { Clock, Timers } from "../env/env.ts";
 
 /** A hold ends this long after the last move began. */
 const GAP_MS = 400;
+/** An atomic move of less data is held to its end. */
+const SMALL_BYTES: number = 32 << 20;
 /** A long reshard is held for every other minute, since a hold also delays the code for clients. */
 const LIMIT_MS = 60_000;
 
@@ -18,11 +20,14 @@ export type HoldParts = {
 
 export class CompilerHold {
   private readonly parts: HoldParts;
+  /** The size of the atomic move that is under way; Infinity for none. */
+  private readonly movingBytes: () => number;
   private movedMs = 0;
   /** Infinite during a hold. */
   private nextHoldMs: number = Number.NEGATIVE_INFINITY;
 
-  constructor(parts: HoldParts) {
+  constructor(parts: HoldParts, movingBytes: () => number) {
+    this.movingBytes = movingBytes;
     this.parts = parts;
   }
 
@@ -35,6 +40,7 @@ export class CompilerHold {
     holdCompiler(true);
     const check = (): void => {
       const nowMs = clock.monotonicMs();
+      if (this.movingBytes() < SMALL_BYTES) this.movedMs = nowMs;
       const leftMs = Math.min(this.movedMs + GAP_MS, beganMs + LIMIT_MS) - nowMs;
       if (leftMs > 0) timers.after(leftMs, check);
       else {

@@ -61,5 +61,7 @@ export function holdTurboFan(reason: keyof typeof HOLDS, isOn: boolean): void {
   for (let set = -1; set !== Atomics.load(turboFanHeld, 0);) {
     set = Atomics.load(turboFanHeld, 0);
     setFlagsFromString(set === 0 ? "--no-battery-saver-mode" : "--battery-saver-mode");
+    // With it, a function that was optimized once returns to that tier soon after a deoptimization.
+    setFlagsFromString(`--${set === 0 ? "" : "no-"}profile-guided-optimization`);
   }
 }

@@ -65,6 +65,8 @@ import type { ThreadHost, ThreadParts } from "./thread-parts.ts";
 
 /** The thread that loads the dataset, and keeps the journal. */
 const JOURNAL_THREAD = 0;
+/** A value with more elements moves sooner with optimized code, although that must be compiled. */
+const LARGE_VALUE_ELEMENTS = 1 << 15;
 const HEAP_USED = statIndex("js_heap_used");
 const ACTIVE_CLIENTS = statIndex("active_clients");
 const RECENT_INPUT = statIndex("recent_input_buffer_max");
@@ -348,6 +350,9 @@ export class ServerThread {
     return {
       slotChanges,
       descriptors: host.devices.descriptors,
+      valueMoves: (elements) => {
+        if (elements > LARGE_VALUE_ELEMENTS) host.endCompilerHold?.();
+      },
       isBehind: () => this.context.controlLog.isBehind(),
       ask: (order, done) => {
         const timeoutMs = "timeoutMs" in order ? order.timeoutMs : undefined;

@@ -45,6 +45,8 @@ export type ThreadHost = ControlChannel<ControlEntry> &
     /** Reports whether this thread has changes that wait for room in the journal. */
     setUnflushed?(isOn: boolean): void;
     readonly startReader?: PersistenceParts["startReader"];
+    /** Ends the hold that a slot move has put on the optimizing compiler. */
+    endCompilerHold?(): void;
     /** Accepts new connections while the event loop is blocked. */
     acceptNow?(): void;
     /** Sends the output that the clients' links have gathered for the end of the turn. */

@@ -111,6 +111,8 @@ export type ClusterHost = {
   readonly descriptors: Descriptors | undefined;
   /** The main thread may have sent nodes or settings that this thread has yet to apply. */
   isBehind(): boolean;
+  /** Reports the length of a value that moves in pieces: see `cluster/compiler-hold.ts`. */
+  valueMoves(elements: number): void;
   ask(order: ClusterOrder, done: (answer: ClusterAnswer) => void): void;
   /** Passes a message on to other nodes: all, or those of this shard. */
   publish(channel: Uint8Array, message: Uint8Array, isSharded: boolean): void;
