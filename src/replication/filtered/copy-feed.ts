@@ -22,7 +22,7 @@ import {
 } from "./filter.ts";
 import { type Place, Sieve, slotSelection } from "./sieve.ts";
 
-/** A writer that has grown beyond this is not kept for the next frame. */
+/** Shorter buffers are kept for the next frame, since new ones would keep V8 collecting. */
 const REUSED_BYTES_MAX = 1 << 20;
 /** With smaller parts or shorter turns, passing them on would cost as much as their keys. */
 const PART_BYTES = 1 << 16;
@@ -168,7 +168,8 @@ export class CopyFeed extends Feed implements Downstream {
       `+PART ${commands.length} ${rebuilder.keys}`,
       commands.bytes.subarray(0, commands.length),
     );
-    commands.clear();
+    if (commands.bytes.length > REUSED_BYTES_MAX) commands.clear();
+    else commands.truncate(0);
     const next = (): void => {
       if (end < writer.length || rebuilder.hasMore) {
         this.sendKeys(writer, rebuilder, end, done);
