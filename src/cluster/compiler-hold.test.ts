@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { CompilerHold } from "./compiler-hold.ts";
 
 /** For how long the compiler is held in five minutes, if a move begins every 100 ms at first. */
-function heldMsFor(moveMs: number, bytesAt = (_ms: number) => Infinity): number {
+function heldMsFor(moveMs: number, bytesAt = (_ms: number): number | null => null): number {
   let [nowMs, isHeld, heldMs] = [0, false, 0];
   const due = new Map<number, () => void>();
   const hold = new CompilerHold(
@@ -35,6 +35,6 @@ test("the compiler is held until 400 ms after a move began, and for at most ever
 });
 
 test("a small atomic move is held until it ends, and a large one is not", () => {
-  const heldFor = (bytes: number) => heldMsFor(100, (ms) => (ms < 1000 ? bytes : Infinity));
-  assert.deepEqual([1e6, 1e9].map(heldFor), [1200, 400]);
+  const heldFor = (bytes: number) => heldMsFor(100, (ms) => (ms > 0 && ms < 1000 ? bytes : null));
+  assert.deepEqual([1e6, 1e9].map(heldFor), [1300, 100]);
 });

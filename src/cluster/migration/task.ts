@@ -58,8 +58,8 @@ export abstract class Task {
   move: Move;
   state: TaskState = "none";
   readonly slots: readonly number[];
-  /** The size of the keys; Infinity until the source has measured it. */
-  bytes: number = Number.POSITIVE_INFINITY;
+  /** The size of the keys; null until the source has measured it. */
+  bytes: number | null = null;
   protected readonly host: TaskHost;
   protected lastError = "";
   protected retries = 0;
