@@ -41,6 +41,7 @@ export class SendBuffers {
       const { bytes } = buffers.shift()!;
       if (bytes.length >= length) return bytes;
     }
-    return new Uint8Array(length);
+    // With some room, it also fits the later pieces that are a little longer.
+    return new Uint8Array(length > REUSED_BYTES_MAX ? length : 1 << (32 - Math.clz32(length - 1)));
   }
 }
