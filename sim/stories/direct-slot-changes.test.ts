@@ -11,7 +11,6 @@ import { Stage } from "../nodes/stage.ts";
 import { discord, found } from "../worlds/cluster.ts";
 import { expectMark } from "./expect-mark.ts";
 
-const CLAIMS = "a serving thread claims an imported slot";
 const SETTINGS = { "cluster-enabled": "yes", appendonly: "yes", appendfsync: "always" };
 /** In slots of the first node. */
 const KEYS = Array.from({ length: 60 }, (_, n) => `k${n}`).filter((key) => slotOf(key) < 5000);
@@ -67,7 +66,7 @@ for (const seed of testSeeds(isLong ? 60 : 4, 0)) {
     const { first, rest, restart, servers, stage, steps } = cluster(`direct ${seed}`);
     const random = new Random(seed);
     const owners = new Map(KEYS.map((key) => [key, first]));
-    expectMark(t, CLAIMS);
+    expectMark(t, "a serving thread claims an imported slot");
     for (let to = servers[1]!, n = 0; n < 60; n++) {
       if (random.chance(0.1)) to = random.pick(servers);
       const key = random.pick(KEYS);
@@ -92,7 +91,7 @@ for (const seed of testSeeds(isLong ? 60 : 4, 0)) {
 
 test("an acknowledged claim survives a power cut", (t) => {
   const { first, restart, second, steps } = cluster("power");
-  expectMark(t, CLAIMS);
+  expectMark(t, "a serving thread claims an imported slot");
   for (let n = 0; n + 3 <= KEYS.length; n += 3) {
     const moves = KEYS.slice(n, n + 3).map((key) => steps(key, first, second));
     const after = moves[2]!.splice(4);

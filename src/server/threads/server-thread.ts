@@ -160,8 +160,7 @@ export class ServerThread {
     context.services = this.services({
       indexes: this.openIndexes(),
       ...{ channels, memory, scripts, running, tracking, users },
-      functions: scripts.functions,
-      cluster: this.openCluster(parts),
+      ...{ cluster: this.openCluster(parts), functions: scripts.functions },
     });
     this.rates = new Rates(context.ownRows().stats, context.store.clock.monotonicMs());
     this.housekeeper = this.openHousekeeper();
