@@ -3,8 +3,8 @@
  * or quorum, runs sample traffic on scratch servers in its first thread. They share code with the
  * real server, and nothing else.
  *
- * A cluster node begins with a few slot moves as soon as it has started, since a new node gets its
- * slots before it has been idle for long. Those end early if a real move begins.
+ * A new cluster node begins with a few slot moves as soon as it has started, since it has no clients
+ * yet, and gets its slots before it has been idle for long. Those end early if a real move begins.
  *
  * It runs once, in short steps, and only while the thread, or the CPU quota, has time to spare.
  */
@@ -110,10 +110,10 @@ export class WarmUp {
 
   private beginMoves(isOn: boolean): void {
     const { cluster, files, store } = this.context;
-    if (files.get("loading_since") !== 0) return;
+    if (files.get("loading_since") !== 0 || cluster?.isNew === null) return;
     this.state = "waiting";
     this.ageMs = 0;
-    if (!isOn || cluster === null || this.share < 1 || !store.budget.hasSpare(ROOM_BYTES)) return;
+    if (!isOn || !cluster?.isNew || this.share < 1 || !store.budget.hasSpare(ROOM_BYTES)) return;
     const failed = (error: unknown): void => this.endMoves(`stopped: ${errorText(error)}`);
     const site = new ScratchSite(this.context, failed);
     this.site = site;
