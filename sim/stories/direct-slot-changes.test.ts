@@ -141,3 +141,48 @@ test("a replica inherits the slot that its primary has opened just before it die
   stage.until(() => (spare.replication("role") === "master" ? null : "no failover"));
   assert.match(String(spare.ask("CLUSTER", "NODES")), RegExp(`\\[${slotOf(KEYS[2]!)}-<-`));
 });
+
+for (const isRestarted of [false, true]) {
+  test(`a source that has not heard of a claim does not win the slot back: ${isRestarted}`, (t) => {
+    const { first, rest, restart, second, stage, steps } = cluster("stale");
+    expectMark(t, "a destination outbids its unaware source");
+    for (const step of steps(KEYS[0]!, first, second)) step();
+    rest();
+    for (const step of steps(KEYS[1]!, first, second).slice(0, 4)) step();
+    if (isRestarted) second.kill();
+    assert.match(String(first.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
+    if (isRestarted) restart(second, "kill");
+    stage.time.run(1000);
+    rest();
+    assert.equal(second.ask("GET", KEYS[1]!), KEYS[1]);
+  });
+}
+
+test("a source that imports its slot again at once gets it", () => {
+  const { first, ok, rest, second, stage, steps } = cluster("again");
+  for (const step of steps(KEYS[0]!, first, second)) step();
+  for (const step of steps(KEYS[1]!, first, second).slice(0, 5)) step();
+  // As `redis-cli --cluster fix` does, without MIGRATING.
+  const [opens, , ...others] = steps(KEYS[1]!, second, first);
+  for (const step of [opens!, ...others.slice(0, 2)]) step();
+  stage.time.run(1000);
+  rest();
+  assert.equal(first.ask("GET", KEYS[1]!), KEYS[1]);
+  ok(first, "SET", KEYS[1]!, "new");
+});
+
+test("a shard subscriber hears that its slot has left, however short its stay", () => {
+  const { first, second, stage, steps } = cluster("channel");
+  for (const step of steps(KEYS[0]!, first, second)) step();
+  for (const key of KEYS.slice(1, 6)) {
+    for (const step of steps(key, first, second)) step();
+    const line = second.open(0);
+    line.send([["SSUBSCRIBE", key]]);
+    stage.time.run(1);
+    // The source is told first, as nothing forbids.
+    const [opens, leaves, ...others] = steps(key, second, first);
+    for (const step of [opens!, leaves!, others[0]!, others[2]!, others[1]!]) step();
+    stage.time.run(500);
+    assert.deepEqual(line.values.at(-1), ["sunsubscribe", key, "0"]);
+  }
+});

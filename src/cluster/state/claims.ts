@@ -11,7 +11,7 @@ import type { ShardSync } from "../sync/shard-sync.ts";
 import { VOTE_TIMEOUTS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ManualFailover } from "./manual-failover.ts";
-import { type ClusterNode, slotsBeyond } from "./node.ts";
+import { type ClusterNode, hasBit, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { SlotMoveNotices } from "./slot-move-notices.ts";
 import type { View } from "./view.ts";
@@ -44,6 +44,8 @@ export class Claims {
   /** Applies the sender's role, epoch and slots from a header. */
   heard(sender: ClusterNode, header: Header): void {
     if (this.#isOutdated(sender, header)) return;
+    for (const [slot, { from }] of this.#view.unreleased)
+      if (from === sender && !hasBit(header.slots, slot)) this.#view.unreleased.delete(slot);
     const deposed = sender.isPrimary ? this.#rivalOf(sender) : undefined;
     this.#noteRole(sender, header);
     const claimant = sender.isPrimary ? sender : sender.primary;
@@ -173,7 +175,7 @@ export class Claims {
         isOutbid = true;
         continue;
       }
-      if (owner === myself && this.#wasImportedFrom(node, slot)) {
+      if (owner === myself && (this.#wasImportedFrom(node, slot) || this.#outbids(node, slot))) {
         hasKeys = true;
         continue;
       }
@@ -212,6 +214,17 @@ export class Claims {
     const isLeaving = slots.migrating.has(slot) || host.isHandingSlotsOver?.();
     const isSuccessor = node !== move.from && node.shardId === move.shardId;
     return isSuccessor && node.shardId !== myself.shardId && !isLeaving;
+  }
+
+  /** `node` is the source of this slot's keys, and has taken an epoch before it heard the claim. */
+  #outbids(node: ClusterNode, slot: number): boolean {
+    const { host, slots, unreleased } = this.#view;
+    const move = unreleased.get(slot);
+    if (move?.from !== node || slots.migrating.get(slot) === node || host.isHandingSlotsOver?.())
+      return false;
+    if (--move.outbids === 0) unreleased.delete(slot);
+    mark("a destination outbids its unaware source");
+    return true;
   }
 
   /** With `min-sync-replicas`: the records show that `node` gave the claimed slot to this shard. */

@@ -91,6 +91,8 @@ export type SavedCluster = {
   currentEpoch: number;
   lastVoteEpoch: number;
   released: number[];
+  /** Imports that have ended in the log, so that their sources may not have heard of it. */
+  imported?: (readonly [slot: number, id: string])[];
   expendable?: SlotRange[];
   /** See `DataRank.finalOffset`. */
   finalOffset?: number;
@@ -254,6 +256,8 @@ export function parseNodesConf(
 }
 
 function applyChange(saved: SavedCluster, myself: SavedNode, { id, slot, verb }: SlotChange): void {
+  const source = myself.importing.find(([one]) => one === slot);
+  if (source !== undefined && id === myself.id) (saved.imported ??= []).push(source);
   myself.migrating = myself.migrating.filter(([one]) => one !== slot);
   myself.importing = myself.importing.filter(([one]) => one !== slot);
   if (verb !== "node") {

@@ -166,7 +166,7 @@ export class Operations {
     view.changed();
     const from = node === myself ? slots.importing.get(slot) : undefined;
     if (from === undefined) return false;
-    view.imported.set(slot, { from, shardId: from.shardId, atMs: view.nowMs });
+    view.noteImported(slot, from);
     slots.setImporting(slot, null);
     return true;
   }

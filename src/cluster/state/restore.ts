@@ -47,6 +47,10 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
     node.isVolatile = saved.volatileIds?.includes(node.id) === true;
   }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
+  for (const [slot, id] of saved.imported ?? []) {
+    const from = view.nodes.find(id);
+    if (from !== null) view.noteImported(slot, from);
+  }
   view.hasStaleFiles = saved.hasStaleFiles === true;
   view.expendable = saved.expendable ?? [];
   view.release(
