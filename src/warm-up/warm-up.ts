@@ -3,8 +3,8 @@
  * or quorum, runs sample traffic on scratch servers in its first thread. They share code with the
  * real server, and nothing else.
  *
- * A new cluster node begins with a few slot moves as soon as it has started, since it has no clients
- * yet, and gets its slots before it has been idle for long. Those end early if a real move begins.
+ * A new cluster node begins with a few slot moves as soon as it has started, since it gets its
+ * slots before it has been idle for long. Those end early if a real move begins.
  *
  * It runs once, in short steps, and only while the thread, or the CPU quota, has time to spare.
  */
