@@ -101,12 +101,8 @@ test("an older client that tracks keys goes on doing so", needsOurs(), async (t)
   assert.equal(await say(tracker, "FCALL", "id", 0), ":1");
   await tracker.call("GET", "after");
   await admin.call("SET", "after", 1);
-  // While the client is between two threads, nobody tracks, so its old key may be evicted.
-  const next = async (): Promise<string> => {
-    const message = show((await target.next()).reply);
-    return message.includes("before") ? next() : message;
-  };
-  assert.doesNotMatch(await next(), /after/);
+  const next = async (): Promise<string> => show((await target.next()).reply);
+  assert.doesNotMatch(await next(), /before|after/);
   assert.match(await next(), /after/);
 });
 
