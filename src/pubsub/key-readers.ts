@@ -126,22 +126,22 @@ export class KeyReaders {
   }
 
   /** Tells the readers of a key, if it has any, and forgets them. */
-  invalidate(shard: number, key: ViewedRange): void {
+  invalidate(shard: number, key: ViewedRange, isSilent: boolean = false): void {
     const p = this.hasKeys(shard) ? this.find(shard, key) : 0;
     if (p === 0) return;
-    this.host.invalidate(key, p);
+    if (!isSilent) this.host.invalidate(key, p);
     this.uncount(p);
     this.rows.remove(shard, this.store.control, shardRow(shard) + S_READERS, p);
   }
 
   /** Invalidates a random key. False if the shard has none. */
-  evict(shard: number): boolean {
+  evict(shard: number, isSilent: boolean = false): boolean {
     if (!this.hasKeys(shard)) return false;
     const { rows } = this;
     const p = randomRecord(rows.table, this.rootOf(shard), this.store.below);
     const start = rows.nameAt(p);
     const end = start + rows.nameLength(p);
-    this.invalidate(shard, { source: rows.bytesOf(p), view: rows.viewOf(p), start, end });
+    this.invalidate(shard, { source: rows.bytesOf(p), view: rows.viewOf(p), start, end }, isSilent);
     return true;
   }
 

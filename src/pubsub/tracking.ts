@@ -150,24 +150,29 @@ export class Tracking implements TrackingHost, ChangeTracker {
     const { store, tryShard } = this.parts;
     const began = store.clock.monotonicMs();
     let idle = 0;
-    while (idle < store.shards && this.hasExcess) {
+    while (idle < store.shards && this.readers.count > 0 && (this.isUnused || this.isOverLimit)) {
       const shard = (this.evictionShard = (this.evictionShard + 1) % store.shards);
       idle++;
       if (!this.readers.hasKeys(shard)) continue;
       tryShard(shard, () => {
-        for (let n = 0; n < SLICE_KEYS && this.hasExcess && this.readers.evict(shard); n++)
+        // Whoever begins to track from now on has read none of this locked shard's keys.
+        const isUnused = this.isUnused;
+        for (let n = 0; n < SLICE_KEYS && (isUnused || this.isOverLimit); n++) {
+          if (!this.readers.evict(shard, isUnused)) return;
           idle = 0;
+        }
       });
       if (store.clock.monotonicMs() - began > EVICTION_MS) return;
     }
   }
 
-  /** There are more keys than allowed, or keys without any client that tracks. */
-  private get hasExcess(): boolean {
-    const { count } = this.readers;
-    if (count === 0) return false;
-    if (this.parts.store.control[shardRow(0) + S_TRACKED] === 0) return true;
-    return count > (this.parts.keysMax() || Number.POSITIVE_INFINITY);
+  /** No client of any thread tracks. */
+  private get isUnused(): boolean {
+    return this.parts.store.control[shardRow(0) + S_TRACKED] === 0;
+  }
+
+  private get isOverLimit(): boolean {
+    return this.readers.count > (this.parts.keysMax() || Number.POSITIVE_INFINITY);
   }
 
   forgetViews(): void {
