@@ -6,7 +6,12 @@ import { agreed, ask, joinCluster, replicate, untilAll, untilLinked } from "../c
 import { type Member, planTrio, untilEqual, writerFirst } from "../quorum/members.ts";
 import { freePort, HIGHEST_WITH_BUS, removeFolder, temporaryFolder } from "../support/ports.ts";
 import { LAST_RELEASE, needsHistory, withLastRelease } from "../support/releases.ts";
-import { type Options, startZeroHop } from "../support/servers.ts";
+import { type Options, runZeroHop, type Server, startZeroHop } from "../support/servers.ts";
+
+async function check(t: TestContext, ledger: Ledger, node: Server): Promise<void> {
+  await ledger.check(node);
+  t.diagnostic(`${ledger.acknowledged.size} acknowledged writes, none lost`);
+}
 
 /** Replicas first. A primary hands its role over before it stops. */
 async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
@@ -38,19 +43,22 @@ async function upgradeCluster(t: TestContext, entry: string): Promise<void> {
       await untilLinked(nodes[i]!);
     }
     await replace(i);
+    if (i < 3) {
+      const { code, stdout } = await runZeroHop(["cluster", "check", String(ports[i])]);
+      assert.equal(code, 0, stdout);
+    }
   }
-  for (const [i, ledger] of ledgers.entries()) await ledger.check(nodes[i + 3]!);
+  for (const [i, ledger] of ledgers.entries()) await check(t, ledger, nodes[i + 3]!);
   for (const node of nodes) await node.end("SIGKILL");
 }
 
-/** The writer goes first and hands nothing over, so that old and new members must elect. */
+/** The writer goes first, so that its role passes between old and new members. */
 async function upgradeQuorum(t: TestContext, entry: string): Promise<void> {
   const members = await planTrio(t, { appendonly: "yes" });
   await Promise.all(members.map((member) => member.start({ entry })));
   const ledger = new Ledger(
     members.map(({ port }) => port),
     "x:ledger",
-    1,
   );
   t.after(() => ledger.stop());
   const replace = async (member: Member): Promise<void> => {
@@ -68,11 +76,27 @@ async function upgradeQuorum(t: TestContext, entry: string): Promise<void> {
   for (const member of await writerFirst(members, "x:probe")) await replace(member);
   await ledger.stop();
   await untilEqual(members);
-  await ledger.check(members[0].server);
+  await check(t, ledger, members[0].server);
 }
 
 /** Members with scopes refuse the last release, so all of them stop first. */
 async function upgradeScopes(t: TestContext, entry: string): Promise<void> {
+  const members = await planTrio(t, { appendonly: "yes", scopes: "x:=a|b, y:=b|c" });
+  await Promise.all(members.map((member) => member.start({ entry })));
+  const ports = members.map(({ port }) => port);
+  const ledgers = ["x:ledger", "y:ledger", "unscoped"].map((key) => new Ledger(ports, key));
+  t.after(() => Promise.all(ledgers.map((ledger) => ledger.stop())));
+  for (const ledger of ledgers) await ledger.more();
+  await Promise.all(members.map(({ server }) => server.stop()));
+  await Promise.all(members.map((member) => member.start()));
+  for (const ledger of ledgers) await ledger.more();
+  for (const ledger of ledgers) await ledger.stop();
+  await untilEqual(members);
+  for (const ledger of ledgers) await check(t, ledger, members[0].server);
+}
+
+/** A member that was upgraded alone is left out, and says what to do. */
+async function upgradeOneTooEarly(t: TestContext, entry: string): Promise<void> {
   const members = await planTrio(t, { appendonly: "yes", scopes: "x:=a|b" });
   const [a, b, c] = members;
   await Promise.all(members.map((member) => member.start({ entry })));
@@ -89,7 +113,7 @@ async function upgradeScopes(t: TestContext, entry: string): Promise<void> {
   await ledger.more();
   await ledger.stop();
   await untilEqual(members);
-  await ledger.check(a.server);
+  await check(t, ledger, a.server);
 }
 
 test(`a rolling upgrade from ${LAST_RELEASE} loses no write`, needsHistory(), (t) =>
@@ -97,5 +121,6 @@ test(`a rolling upgrade from ${LAST_RELEASE} loses no write`, needsHistory(), (t
     await t.test("of a cluster", (t) => upgradeCluster(t, entry));
     await t.test("of a quorum", (t) => upgradeQuorum(t, entry));
     await t.test("of scopes", (t) => upgradeScopes(t, entry));
+    await t.test("of scopes, with one member too early", (t) => upgradeOneTooEarly(t, entry));
   }),
 );
