@@ -7,7 +7,7 @@ import { repositoryRoot } from "./environment.ts";
 const OUTPUTS = [
   /^42\n$/,
   / if the reply to INCR visits is lost: /,
-  /connection 1: GET stock; GET stock/,
+  /actor 2: DECR stock → -1\n/,
   /^paid\n$/,
   /^1\n$/,
 ];
