@@ -7,13 +7,14 @@ import type { SimServer } from "../nodes/server.ts";
 import { expectMark } from "./expect-mark.ts";
 import { cluster } from "./shard.ts";
 
+/** A winner skips one epoch, so it takes two to match it. */
 const STORIES = [
-  { name: "the winner's epoch, after a crash", crashes: true, epochs: 1, collides: false },
-  { name: "the winner's epoch, after a cut", crashes: false, epochs: 1, collides: false },
+  { name: "the winner's epoch, after a crash", crashes: true, epochs: 2, collides: false },
+  { name: "the winner's epoch, after a cut", crashes: false, epochs: 2, collides: false },
   { name: "another shard's epoch, after a crash", crashes: true, epochs: 1, collides: true },
   { name: "another shard's epoch, after a cut", crashes: false, epochs: 1, collides: true },
-  { name: "a greater epoch, after a crash", crashes: true, epochs: 3, collides: false },
-  { name: "a greater epoch, after a cut", crashes: false, epochs: 3, collides: false },
+  { name: "a greater epoch, after a crash", crashes: true, epochs: 5, collides: false },
+  { name: "a greater epoch, after a cut", crashes: false, epochs: 5, collides: false },
 ];
 
 /** The primary of {b} has the smallest ID that its shard offers, so it would win a tie. */
@@ -52,7 +53,7 @@ for (const { collides, crashes, epochs, name } of STORIES) {
     stage.time.run(4000);
     assert.equal(writer().ask("SET", "{b}", "new"), "OK");
     if (collides) expectMark(t, "a returning primary takes no new epoch");
-    else if (epochs === 1) expectMark(t, "data, not the ID, decides a collision");
+    else if (epochs === 2) expectMark(t, "data, not the ID, decides a collision");
     const failovers = (): number => stage.elections.filter((one) => one.cause === "failure").length;
     const before = failovers();
     // The rival is the first that it hears.
@@ -63,7 +64,7 @@ for (const { collides, crashes, epochs, name } of STORIES) {
     healOthers();
     stage.time.run(5000);
     rest();
-    if (epochs === 1) assert.equal(failovers(), before, "a collision has deposed the successor");
+    if (epochs <= 2) assert.equal(failovers(), before, "a collision has deposed the successor");
     assert.equal(writer().ask("GET", "{b}"), "new");
   });
 }
@@ -71,7 +72,7 @@ for (const { collides, crashes, epochs, name } of STORIES) {
 test("a restarted primary waits while its successor cannot save a new epoch", (t) => {
   const { old, rest, stage, writer } = scene();
   const heal = stage.cut((from, to) => (from === old) !== (to === old));
-  takeEpochs(t, old, 1);
+  takeEpochs(t, old, 2);
   stage.time.run(50);
   old.kill();
   stage.time.run(4000);
@@ -96,7 +97,7 @@ function replaced(t: TestContext) {
   const { old, stage, writer } = shard;
   const isolate = (one: SimServer) => stage.cut((from, to) => (from === one) !== (to === one));
   const heal = isolate(old);
-  takeEpochs(t, old, 3);
+  takeEpochs(t, old, 5);
   stage.time.run(4000);
   const successor = writer();
   assert.equal(successor.ask("SET", "{b}", "new"), "OK");

@@ -13,13 +13,9 @@ import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
 import { REFUSAL_TEXT, stopObjection } from "./final-rank.ts";
 import { verifyVote } from "./invariants.ts";
-import { type ClusterNode, hasBit } from "./node.ts";
+import { type ClusterNode, hasBit, VOTE_TIMEOUTS } from "./node.ts";
 import type { View } from "./view.ts";
 
-/**
- * In node timeouts: how long a candidate waits for votes, and the gap between votes for siblings.
- */
-export const VOTE_TIMEOUTS = 2;
 /** A candidate asks again rather than win with older votes. Meanwhile its primary stays failed. */
 export const VOTE_FRESH_MS = 1000;
 /** How long a request waits for proof of the crash. */

@@ -6,8 +6,8 @@
 import { mark } from "../../base/mark.ts";
 import { CLUSTER_REJOIN_MS_MIN, CLUSTER_START_MS } from "../../limits.ts";
 import { MESSAGE_FINAL, MESSAGE_LOADING, MESSAGE_RECENT, NODE_FAIL } from "../bus/packet.ts";
-import { VOTE_TIMEOUTS } from "./ballot.ts";
 import type { ClusterNode } from "./node.ts";
+import { VOTE_TIMEOUTS } from "./node.ts";
 import type { View } from "./view.ts";
 
 /** In node timeouts: the wait for a Redis replica, which may refuse to stand. */

@@ -8,10 +8,9 @@ import { mark } from "../../base/mark.ts";
 import { type Body, type Header, MESSAGE_LOADING } from "../bus/packet.ts";
 import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
-import { VOTE_TIMEOUTS } from "./ballot.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ManualFailover } from "./manual-failover.ts";
-import { type ClusterNode, hasBit, slotsBeyond } from "./node.ts";
+import { type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { SlotMoveNotices } from "./slot-move-notices.ts";
 import type { View } from "./view.ts";
@@ -44,8 +43,7 @@ export class Claims {
   /** Applies the sender's role, epoch and slots from a header. */
   heard(sender: ClusterNode, header: Header): void {
     if (this.#isOutdated(sender, header)) return;
-    for (const [slot, { from }] of this.#view.unreleased)
-      if (from === sender && !hasBit(header.slots, slot)) this.#view.unreleased.delete(slot);
+    this.#view.imports.heard(sender, header.slots);
     const deposed = sender.isPrimary ? this.#rivalOf(sender) : undefined;
     this.#noteRole(sender, header);
     const claimant = sender.isPrimary ? sender : sender.primary;
@@ -54,11 +52,12 @@ export class Claims {
       else this.#busSender.tellMissedSlots(sender, header);
       this.#correct(sender, header);
     }
-    if (deposed?.slotCount === 0 && sender.isVoter) {
-      // It would hear of that only at its next ping, and may begin to serve before.
-      mark("an outbid winner is told at once");
+    if (deposed !== undefined && sender.isVoter) {
+      // It would hear of that only at its next ping, and one of the two may begin to serve before.
+      if (deposed.slotCount === 0) mark("an outbid winner is told at once");
       this.#busSender.correct(deposed, sender);
     }
+    this.#inheritImports(sender);
     this.#leaveChain();
     this.#resolveCollision(sender, header);
   }
@@ -71,10 +70,11 @@ export class Claims {
   }
 
   /** Handles an UPDATE, in which one node reports another's claim. */
-  update(body: Body & { kind: "update" }): void {
+  update(sender: ClusterNode, body: Body & { kind: "update" }): void {
     const view = this.#view;
     const node = view.nodes.find(body.id);
     if (node === null || node.configEpoch > body.configEpoch) return;
+    if (node === sender) view.imports.objected(sender);
     if (node.configEpoch === body.configEpoch && !this.#isNews(node, body.slots)) return;
     if (node === view.myself) {
       // This node's file had an older epoch than others know, so they would reject its claim.
@@ -87,7 +87,32 @@ export class Claims {
     node.configEpoch = body.configEpoch;
     view.changed();
     this.#apply(node, body.configEpoch, body.slots);
+    this.#inheritImports(node);
     this.#leaveChain();
+  }
+
+  /** Whether `node` was replaced by this one, which has gone on with its import of the slot. */
+  #importsFor(node: ClusterNode, slot: number): boolean {
+    const { myself, slots } = this.#view;
+    const source = slots.importing.get(slot);
+    const isSibling = ({ shardId }: ClusterNode): boolean => shardId === myself.shardId;
+    return source !== undefined && myself.isVoter && isSibling(node) && !isSibling(source);
+  }
+
+  /** Takes the slots whose import `node` ended unheard, since the later writes are here. */
+  #inheritImports(node: ClusterNode): void {
+    const { imports, myself, slots } = this.#view;
+    const ended = [...slots.importing].filter(
+      ([slot]) => node.hasSlot(slot) && this.#importsFor(node, slot),
+    );
+    if (ended.length === 0 || !this.#mayTakeEpoch) return;
+    mark("a successor takes the slot that its primary claimed unheard");
+    for (const [slot, source] of ended) {
+      slots.assign(slot, myself);
+      slots.setImporting(slot, null);
+      imports.ended(slot, source);
+    }
+    this.#role.claim(true);
   }
 
   /**
@@ -98,6 +123,7 @@ export class Claims {
     const { myself, slots } = this.#view;
     const mine = myself.speaksFor;
     const gained = slotsBeyond(claimed, node.slots);
+    if (gained.some((slot) => this.#importsFor(node, slot))) return true;
     if (node !== myself.primary)
       return mine.configEpoch < node.configEpoch && gained.some((slot) => mine.hasSlot(slot));
     const wins = (slot: number): boolean =>
@@ -160,13 +186,13 @@ export class Claims {
 
   /** Gives `node` the slots that it claims, unless their owner's epoch is at least as high. */
   #apply(node: ClusterNode, configEpoch: number, claimed: Uint8Array): void {
-    const { slots, myself } = this.#view;
+    const { imports, slots, myself } = this.#view;
     const mine = myself.speaksFor;
     const lost: number[] = [];
+    const kept: number[] = [];
     const wanted = slotsBeyond(claimed, node.slots);
     const count = wanted.length + slots.noteClaims(node, claimed);
     let isOutbid = false;
-    let hasKeys = false;
     let isMove = true;
     for (const slot of wanted) {
       const owner = slots.ownerOf(slot);
@@ -175,8 +201,8 @@ export class Claims {
         isOutbid = true;
         continue;
       }
-      if (owner === myself && (this.#wasImportedFrom(node, slot) || this.#outbids(node, slot))) {
-        hasKeys = true;
+      if (owner === myself && imports.isUnawareOf(node, slot)) {
+        kept.push(slot);
         continue;
       }
       if (owner === mine) lost.push(slot);
@@ -184,7 +210,8 @@ export class Claims {
       slots.assign(slot, node);
       this.#view.changed();
     }
-    if ((isOutbid && this.#sync?.isServing) || (hasKeys && !this.#manual.isPausing)) {
+    const defends = kept.length > 0 && this.#mayTakeEpoch && imports.outbids(node, kept);
+    if ((isOutbid && this.#sync?.isServing) || defends) {
       this.#view.currentEpoch = Math.max(this.#view.currentEpoch, configEpoch);
       this.#role.claim(true);
     }
@@ -205,26 +232,14 @@ export class Claims {
     return owner === this.#view.myself ? this.#role.epochAgainst(rival) : owner.configEpoch;
   }
 
-  /** `node` replaced the source of this slot's keys, without knowing that they had all moved. */
-  #wasImportedFrom(node: ClusterNode, slot: number): boolean {
-    const { host, imported, myself, nowMs, settings, slots } = this.#view;
-    const move = imported.get(slot);
-    if (move === undefined || nowMs - move.atMs > VOTE_TIMEOUTS * settings.nodeTimeoutMs)
-      return false;
-    const isLeaving = slots.migrating.has(slot) || host.isHandingSlotsOver?.();
-    const isSuccessor = node !== move.from && node.shardId === move.shardId;
-    return isSuccessor && node.shardId !== myself.shardId && !isLeaving;
+  /** A new epoch could outbid a replica that is taking over, or has done so unheard. */
+  get #mayTakeEpoch(): boolean {
+    return !this.#manual.isPausing && !this.#mayBeReplaced;
   }
 
-  /** `node` is the source of this slot's keys, and has taken an epoch before it heard the claim. */
-  #outbids(node: ClusterNode, slot: number): boolean {
-    const { host, slots, unreleased } = this.#view;
-    const move = unreleased.get(slot);
-    if (move?.from !== node || slots.migrating.get(slot) === node || host.isHandingSlotsOver?.())
-      return false;
-    if (--move.outbids === 0) unreleased.delete(slot);
-    mark("a destination outbids its unaware source");
-    return true;
+  get #mayBeReplaced(): boolean {
+    const { myself, nowMs, recovery, rejoinEndMs, shardPeers } = this.#view;
+    return myself.isVoter && shardPeers.length > 0 && (recovery !== "done" || nowMs < rejoinEndMs);
   }
 
   /** With `min-sync-replicas`: the records show that `node` gave the claimed slot to this shard. */
@@ -297,7 +312,8 @@ export class Claims {
     const owners = new Set<ClusterNode>();
     for (const slot of slotsBeyond(header.slots, sender.slots)) {
       const owner = slots.ownerOf(slot);
-      if (owner === null) continue;
+      // The sender has ended an import from here, and must not yield: see `imports.ts`.
+      if (owner === null || slots.migrating.get(slot) === sender) continue;
       if (owner.configEpoch > header.configEpoch && !slots.isFree(slot)) owners.add(owner);
     }
     for (const owner of owners) this.#busSender.correct(sender, owner);
@@ -315,16 +331,15 @@ export class Claims {
 
   /** The smaller ID wins, except that a new epoch must not depose an elected successor. */
   #winsCollision(other: ClusterNode): boolean {
-    const { host, myself, nowMs, recovery, rejoinEndMs, shardPeers } = this.#view;
+    const { host, myself } = this.#view;
     if (other.shardId === myself.shardId && other.isZeroHop) {
       if (host.dataState() === "loading" || other.says(MESSAGE_LOADING)) return false;
       const lead = this.#view.leadOf(other);
       if (myself.id < other.id ? lead > 0 : lead < 0) mark("data, not the ID, decides a collision");
       if (lead !== 0) return lead < 0;
-    } else if (myself.isVoter && shardPeers.length > 0) {
-      const mayBeReplaced = recovery !== "done" || nowMs < rejoinEndMs;
-      if (mayBeReplaced && myself.id < other.id) mark("a returning primary takes no new epoch");
-      if (mayBeReplaced) return false;
+    } else if (this.#mayBeReplaced) {
+      if (myself.id < other.id) mark("a returning primary takes no new epoch");
+      return false;
     }
     return myself.id < other.id;
   }

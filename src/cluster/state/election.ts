@@ -23,7 +23,7 @@ import {
   NODE_NOFAILOVER,
 } from "../bus/packet.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
-import { VOTE_FRESH_MS, VOTE_TIMEOUTS } from "./ballot.ts";
+import { VOTE_FRESH_MS } from "./ballot.ts";
 import { copyOf, judgeCopy, type OrphanedReplica } from "./better-copy.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ConfigFile } from "./config-file.ts";
@@ -31,6 +31,7 @@ import { SILENCE_MARGIN_MS } from "./failure.ts";
 import { lacksFinalWrites } from "./final-rank.ts";
 import type { ManualFailover } from "./manual-failover.ts";
 import type { ClusterNode } from "./node.ts";
+import { VOTE_TIMEOUTS } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { View } from "./view.ts";
 
@@ -432,7 +433,8 @@ export class Election {
     this.#staleMs = view.nowMs + this.#freshMs;
     // A voter would take this node's messages after `VOTE_FRESH_MS` for proof that it has lost.
     if (this.#freshMs > VOTE_FRESH_MS) view.lateWinUntilMs = this.#staleMs;
-    const epoch = ++view.currentEpoch;
+    const epoch = view.successorEpoch;
+    view.currentEpoch = epoch;
     this.#epoch = epoch;
     const cause = { operator: MESSAGE_FORCEACK, crash: MESSAGE_CRASH, silence: 0 }[this.#cause];
     const messageFlags = cause | (view.host.data?.isBackFromStop ? MESSAGE_RESTARTED : 0);

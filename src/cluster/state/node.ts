@@ -29,6 +29,11 @@ export type BusLink = {
   close(): void;
 };
 
+/**
+ * In node timeouts: how long a candidate waits for votes, and the gap between votes for siblings.
+ */
+export const VOTE_TIMEOUTS = 2;
+
 export type Vote = {
   readonly candidate: ClusterNode;
   readonly epoch: number;

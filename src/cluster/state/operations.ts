@@ -166,7 +166,7 @@ export class Operations {
     view.changed();
     const from = node === myself ? slots.importing.get(slot) : undefined;
     if (from === undefined) return false;
-    view.noteImported(slot, from);
+    view.imports.ended(slot, from);
     slots.setImporting(slot, null);
     return true;
   }
@@ -233,7 +233,7 @@ export class Operations {
     }
     if (mode !== "default" && this.#sync?.wouldEmptyShard) return NO_COPY;
     if (mode !== "default") this.#sync?.force(mode);
-    if (mode === "takeover") this.#role.takeOver(this.#view.greatestEpoch + 1);
+    if (mode === "takeover") this.#role.takeOver(this.#view.successorEpoch);
     else this.#manual.begin(primary, mode === "force");
     return null;
   }
