@@ -162,7 +162,7 @@ export class Site {
     const key = `${seed} ${login}`;
     const known = (): Watcher | undefined => this.#watchers.get(key)?.watcher;
     const addresses = entrances(seed, known()?.view ?? null);
-    // Polls open no connection. Only a new one tells why a login is refused.
+    // Only a new connection tells why a login is refused, or logs in by a certificate.
     if (!(await known()?.pulse.acceptsLogin(addresses))) await checkLogin(peers, addresses);
     const hidesKeys =
       known() === undefined &&

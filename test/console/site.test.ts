@@ -266,6 +266,48 @@ test("it works over TLS, by itself and on the admin port", needs("openssl"), asy
   await workOn(`http://${server.listeners.get("admin")}/console/`, ":", "key");
 });
 
+test("a visitor without a login polls on open connections, and fails no AUTH", async (t) => {
+  const { store, url } = await single(t);
+  const { status } = visitor(url);
+  const stat = (name: string) => RegExp(`${name}:(\\d+)`).exec(String(store.call("INFO")))![1];
+  await visitor(url).post("view", { after: (await visitor(url).post("view", {})).round });
+  const before = stat("total_connections_received");
+  for (let n = 0; n < 5; n++) assert.equal(await status("view"), 200);
+  assert.equal(stat("total_connections_received"), before);
+  store.call("CONFIG", "SET", "requirepass", "secret");
+  for (let n = 0; n < 2; n++) assert.equal(await status("view"), STATUS.login);
+  assert.equal(stat("acl_access_denied_auth"), "0");
+});
+
+test("a certificate's login fails no AUTH, and ends with its user", needs("openssl"), async (t) => {
+  const [folder, port] = [temporaryFolder(), await freePort()];
+  const files = makeCertificate(folder);
+  const server = await startZeroHop({
+    ...{ ...files, threads: 1 },
+    ...{ "tls-port": port, "tls-auth-clients-user": "CN" },
+  });
+  const client = await server.connect();
+  await client.call(..."ACL SETUSER a on ~* +@all".split(" "));
+  await client.call("CONFIG", "SET", "requirepass", "secret");
+  const [cert, key] = [files["tls-cert-file"], files["tls-key-file"]];
+  const { url, stop } = await startConsole(
+    port,
+    "--tls",
+    "--ca",
+    cert,
+    "--cert",
+    cert,
+    "--key",
+    key,
+  );
+  t.after(() => Promise.all([stop(), server.end("SIGKILL")]).then(() => removeFolder(folder)));
+  const { status } = visitor(url);
+  for (let n = 0; n < 4; n++) assert.equal(await status("view"), 200);
+  assert.match(String((await client.call("INFO", "stats")).raw), /acl_access_denied_auth:0\b/);
+  await client.call("ACL", "SETUSER", "a", "off");
+  assert.equal(await status("view"), STATUS.login);
+});
+
 test("behind a unix socket with a password it works on keys", async (t) => {
   const folder = temporaryFolder();
   const server = await startZeroHop({

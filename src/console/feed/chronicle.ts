@@ -48,7 +48,7 @@ const SETTINGS = [
   "cluster-node-timeout",
   "min-replicas-to-write",
 ];
-const OWN_CALLS = /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync)$/i;
+const OWN_CALLS = /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync|reset)$/i;
 /** What the nodes of a cluster ask each other, such as FT._PART. */
 const BETWEEN_NODES = /^(?:ft|ts)\._(?!list)/i;
 const TOOK_OVER = /taken over from (\w+) in epoch (\d+)/;

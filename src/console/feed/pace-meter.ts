@@ -12,7 +12,8 @@ import type { Figure } from "../picture.ts";
  * Subcommands and these are left out: they keep connections and replication going, or are the parts
  * of a call that another node counts.
  */
-const HOUSEKEEPING = /\||^(info|ping|auth|hello|command|replconf|psync|readonly|(ft|ts)\._.*)$/i;
+const HOUSEKEEPING =
+  /\||^(info|ping|auth|hello|reset|command|replconf|psync|readonly|(ft|ts)\._.*)$/i;
 
 /** Turns the counters of commands into the calls a second that clients have made. */
 class CallRate {

@@ -5,6 +5,7 @@
 import { ConnectionError } from "../../client/client-errors.ts";
 import type { Peers } from "../../client/peers.ts";
 import { realTime, unixMs, within } from "../../env/real-time.ts";
+import { CLIENT_NAME } from "../own-clients.ts";
 
 export const PULSE_MS = 250;
 /** A node is pinged this long after its last answer, and is silent after that long without one. */
@@ -24,6 +25,8 @@ type Beat = {
 export class Pulse {
   readonly #peers: Peers;
   readonly #beats = new Map<string, Beat>();
+  /** Only a new connection shows whether a certificate still logs in. */
+  #needsNewConnection = false;
 
   constructor(peers: Peers) {
     this.#peers = peers;
@@ -69,16 +72,30 @@ export class Pulse {
 
   /** Whether the first of these nodes that answers still takes the login. */
   async acceptsLogin(addresses: readonly string[]): Promise<boolean> {
-    const { username, password = "" } = this.#peers.access;
+    if (this.#needsNewConnection) return false;
     const isSilent = (address: string): number => Number(this.silentSince(address) !== null);
     const asked: Promise<boolean>[] = [];
     for (const address of addresses.toSorted((a, b) => isSilent(a) - isSilent(b))) {
-      const reply = this.#peers.ask(address, "AUTH", username || "default", password);
-      asked.push(reply.then(({ mark }) => mark === "+"));
+      asked.push(this.#logsIn(address));
       const answer = await within(HEDGE_MS, Promise.any(asked)).catch(() => null);
       if (answer !== null) return answer;
     }
     return Promise.any(asked).catch(() => false);
+  }
+
+  async #logsIn(address: string): Promise<boolean> {
+    const { username, password = "" } = this.#peers.access;
+    if (username || password)
+      return (await this.#peers.ask(address, "AUTH", username || "default", password)).mark === "+";
+    // A failed AUTH would be logged as an attack. RESET logs out, and HELLO then needs a login.
+    const replies = await this.#peers.send(address, [
+      ["RESET"],
+      ["HELLO", 2, "SETNAME", CLIENT_NAME],
+    ]);
+    if (replies.every(({ mark }) => mark !== "-")) return true;
+    this.#needsNewConnection = true;
+    this.#peers.distrust(address);
+    return false;
   }
 
   stop(): void {
