@@ -26,6 +26,8 @@ const HARMLESS = new RegExp(
 );
 /** Their replies are lines of text by the server. Any other text is quoted. */
 const REPORTS = /^(info|client\|(list|info)|(cluster|quorum)\|(info|nodes)|.*\|doctor)$/;
+/** Matches a command's name and its first argument. DEBUG has no subcommands of its own. */
+const HELP = /\|help |^(\w+\.)?debug help$/i;
 const REPLY_CHARACTERS_MAX = 200_000;
 
 export type Rights = { readonly seed: string; readonly mayWrite: boolean };
@@ -67,7 +69,7 @@ export async function commandNames(peers: Peers, view: View): Promise<string[]> 
   return names.map((name) => name.replace("|", " ").toUpperCase()).sort();
 }
 
-/** A status or an error is printed without quotes, and may hold stored bytes. */
+/** A status or an error is printed without quotes, and may hold stored bytes. Help holds none. */
 function withShownLines(reply: ServerReply): ServerReply {
   if ("items" in reply) return { ...reply, items: reply.items.map(withShownLines) };
   if (reply.mark !== "+" && reply.mark !== "-") return reply;
@@ -98,11 +100,14 @@ export async function runCommand(
   const owner = key === undefined ? undefined : view.owners[slotOf(key)];
   const quote = (text: string): string => withUtf8(syntax.quote(text));
   const usual = owner ?? livePrimaries(view)[0] ?? view.members[0]!;
+  const isHelp = HELP.test(`${info.name} ${words[1]}`);
   const format = (reply: ServerReply): string => {
     const text =
       reply.mark === "$" && REPORTS.test(info.name)
         ? reportOf(reply.bytes)
-        : fromBinary(show(withShownLines(reply), "formatted", quote));
+        : fromBinary(
+            show(isHelp && "items" in reply ? reply : withShownLines(reply), "formatted", quote),
+          );
     return text.length > REPLY_CHARACTERS_MAX
       ? `${text.slice(0, REPLY_CHARACTERS_MAX)}\n(cut here)`
       : text;

@@ -308,6 +308,17 @@ test("a certificate's login fails no AUTH, and ends with its user", needs("opens
   assert.equal(await status("view"), STATUS.login);
 });
 
+test("help keeps its indents, and another status shows its leading space", async (t) => {
+  const { server } = await single(t);
+  const { url, stop } = await startConsole(server.port, "--allow-writes");
+  t.after(stop);
+  const confirmed = `127.0.0.1:${server.port}`;
+  const reply = async (line: string): Promise<string> =>
+    (await visitor(url).post("command", { node: "key", line, confirmed }))[0]!.text;
+  assert.match(await reply("OBJECT HELP"), /\) {5}\w/);
+  assert.match(await reply(`EVAL "return {{ok=' a'}}" 0`), /\\x20a/);
+});
+
 test("behind a unix socket with a password it works on keys", async (t) => {
   const folder = temporaryFolder();
   const server = await startZeroHop({
