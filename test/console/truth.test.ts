@@ -235,6 +235,48 @@ describe("the console tells the truth", needs("chromium"), () => {
     assert.equal(await page.getByLabel("Format of blob").inputValue(), "bytes");
   });
 
+  test("an expiry keeps a value that is shown in full, and every draft", async (t) => {
+    const { port, store } = await single(t);
+    store.hset("h", { big: `${"y".repeat(5000)}END`, lease: "1", other: "2" });
+    store.call("HEXPIRE", "h", 3000, "FIELDS", 1, "lease");
+    store.set("s", "v", { EX: 3000 });
+    store.call("JSON.SET", "j", "$", '{"a":1}');
+    store.call("EXPIRE", "j", 3000);
+    const page = await visit(t, port, "tab=Keys");
+    // The page reads every expiry as imminent, and the test decides when it happens.
+    await page.route("**/value", async (route) => {
+      const json = await (await route.fetch()).json();
+      await route.fulfill({ json: { ...json, ttlMs: json.type === "none" ? -2 : 1 } });
+    });
+    const draft = page.getByLabel("New value");
+    await button(page, "h").click();
+    await button(page, "Show all").click();
+    await page.getByText("yEND").waitFor();
+    await page.locator(".value", { hasText: "lease" }).getByText("Edit").click();
+    await draft.fill("typed");
+    store.call("HPEXPIRE", "h", 1, "FIELDS", 1, "lease");
+    store.hset("h", { big: `${"y".repeat(5000)}NEW` });
+    await page.getByText("hash, 2 fields").waitFor();
+    assert.equal(await button(page, "Show all").count(), 0);
+    await page.getByText("yNEW").waitFor();
+    assert.equal(await draft.inputValue(), "typed");
+    for (const [key, tool, box] of [
+      ["s", "Edit", draft],
+      ["j", "Edit $.a", draft],
+      ["h", "Add field", page.getByLabel("Field value")],
+    ] as const) {
+      await button(page, key).click();
+      await page.locator(".sunk").getByText(key, { exact: true }).waitFor();
+      await button(page, tool).click();
+      await box.fill("7");
+      store.call("PEXPIRE", key, 1);
+      await page.getByText("This key is gone.").waitFor();
+      assert.equal(await box.inputValue(), "7");
+      assert.equal(await page.locator(".value, .tree .line").count(), 0);
+    }
+    await page.unrouteAll({ behavior: "ignoreErrors" });
+  });
+
   test("the expiry counts down, but not while its box has the focus", async (t) => {
     const { port, store } = await single(t);
     store.set("k", "v", { EX: 3600 });

@@ -17,7 +17,12 @@ const PARTS: Readonly<Record<string, readonly [string, string | null, string]>> 
 export type Addition = { name: string; type: string; part: string; text: string };
 
 /** `type` is null for a new key. `add` rejects with the reason for a refusal. */
-export function AddForm(props: { type: string | null; add(addition: Addition): Promise<unknown> }) {
+export function AddForm(props: {
+  type: string | null;
+  /** The key is gone, so only a form that is open stays. */
+  isGone?: boolean;
+  add(addition: Addition): Promise<unknown>;
+}) {
   const [isOpen, setOpen] = useState(false);
   const [chosen, choose] = useState("string");
   const type = props.type ?? chosen;
@@ -28,6 +33,7 @@ export function AddForm(props: { type: string | null; add(addition: Addition): P
     setOpen(false);
   };
   if (!isOpen) {
+    if (props.isGone) return null;
     return (
       <p class="ask">
         <Button onClick={() => setOpen(true)}>{`Add ${props.type === null ? "key" : noun}`}</Button>

@@ -30,6 +30,8 @@ export type Tree = {
   readonly memory: TreeMemory;
   /** Differs after each change. */
   readonly version: unknown;
+  /** The key is gone, so only the forms that are open stay. */
+  readonly isGone: boolean;
   load(steps: Steps, cursor: string): Promise<DocumentPage>;
   /** Null in a read-only console. */
   readonly change: ((change: DocumentChange) => Promise<unknown>) | null;
@@ -90,7 +92,7 @@ function KnownChildren({ tree, steps, within, of }: Parameters<typeof Children>[
   return (
     <>
       <Children tree={tree} steps={steps} within={within} of={of.slice(0, most)} />
-      {of.length > most && <More left={of.length - most} onClick={showMore} />}
+      {of.length > most && !tree.isGone && <More left={of.length - most} onClick={showMore} />}
     </>
   );
 }
@@ -104,9 +106,11 @@ function FetchedContent({ tree, steps }: Omit<Spot, "within">) {
   }, [pages.length, most]);
   return (
     <>
-      {pages[0]?.text && <pre class="content">{visible(pages[0].text)}</pre>}
+      {!tree.isGone && pages[0]?.text && <pre class="content">{visible(pages[0].text)}</pre>}
       <Children tree={tree} steps={steps} within={null} of={children} />
-      {more && <More left={pages.at(-1)!.count - children.length} onClick={showMore} />}
+      {more && !tree.isGone && (
+        <More left={pages.at(-1)!.count - children.length} onClick={showMore} />
+      )}
       {error && <p role="alert">{error}</p>}
     </>
   );
@@ -140,7 +144,7 @@ function Line({ tree, steps, within, value, children }: Props & { children: Comp
   // A form goes on from what it began with, whatever is loaded meanwhile. An addition has no `old`.
   const [mode, setMode] = useState<{ old: string | null; within: Spot["within"] } | null>(null);
   const { change } = tree;
-  if (change === null) return <div class="line">{children}</div>;
+  if (change === null) return tree.isGone ? null : <div class="line">{children}</div>;
   const path = pathText(steps);
   const old = value.bytes <= EDITED_BYTES_MAX ? value.text : null;
   const isContainer = value.type === "array" || value.type === "object";
@@ -167,26 +171,28 @@ function Line({ tree, steps, within, value, children }: Props & { children: Comp
   };
   return (
     <>
-      <div class="line">
-        {children}
-        <span class={`tools ${steps.length === 0 ? "shown" : ""}`}>
-          {old === null && <small>too large to edit {isContainer ? "as a whole" : "here"}</small>}
-          {old !== null && tool("Edit", () => setMode({ old, within }))}
-          {isContainer &&
-            tool(value.type === "array" ? "Append" : "Add member", () =>
-              setMode({ old: null, within }),
+      {!tree.isGone && (
+        <div class="line">
+          {children}
+          <span class={`tools ${steps.length === 0 ? "shown" : ""}`}>
+            {old === null && <small>too large to edit {isContainer ? "as a whole" : "here"}</small>}
+            {old !== null && tool("Edit", () => setMode({ old, within }))}
+            {isContainer &&
+              tool(value.type === "array" ? "Append" : "Add member", () =>
+                setMode({ old: null, within }),
+              )}
+            {old !== null && steps.length > 0 && (
+              <ConfirmedButton
+                key={`${within?.digest} ${old}`}
+                label="Remove"
+                class=""
+                subject={path}
+                onConfirm={remove}
+              />
             )}
-          {old !== null && steps.length > 0 && (
-            <ConfirmedButton
-              key={`${within?.digest} ${old}`}
-              label="Remove"
-              class=""
-              subject={path}
-              onConfirm={remove}
-            />
-          )}
-        </span>
-      </div>
+          </span>
+        </div>
+      )}
       {typeof mode?.old === "string" && (
         <JsonEditor
           text={draftOf(value.type, mode.old)}
@@ -228,6 +234,7 @@ function Branch(props: Props) {
   const name = <code>{nameOf(steps.at(-1))}</code>;
   const content = (): ComponentChildren => {
     if (text === null) return <FetchedContent tree={tree} steps={steps} />;
+    if (tree.isGone && (showsNumbers || isLongString)) return null;
     if (showsNumbers) return <pre class="content">{text.slice(1, -1).replaceAll(",", ", ")}</pre>;
     if (isLongString) return <pre class="content">{visible(text)}</pre>;
     return <KnownChildren tree={tree} steps={steps} within={inner} of={children} />;

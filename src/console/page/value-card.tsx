@@ -1,5 +1,5 @@
 /** One key's value, a page at a time, and the changes that a console which may write offers. */
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { type Api, JSON_TYPE, type Key, type KeyChange, type Place } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { AddForm } from "./add-form.tsx";
@@ -9,6 +9,7 @@ import { KeyTools } from "./key-tools.tsx";
 import type { OpenKey } from "./open-key.ts";
 import { Button, Card, DraftInput } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
+import { useRows } from "./rows.ts";
 import { SeriesDrawing } from "./series-chart.tsx";
 import { dateText } from "./series-text.ts";
 import { expiryText, msLeft } from "./time-to-live.ts";
@@ -94,13 +95,11 @@ function useExpiry(pages: readonly Page[], reload: () => void): void {
   }, [pages]);
 }
 
-/** The elements of a list that no other equals. They can be followed when their index changes. */
-function uniqueElements(pages: readonly Page[]): Set<string | undefined> {
-  const texts = pages.flatMap(({ rows, type }) =>
-    type === "list" ? rows.map((row) => row[1]) : [],
-  );
-  const groups = Map.groupBy(texts, (text) => text);
-  return new Set(texts.filter((text) => groups.get(text)!.length === 1));
+/** Drafts outlast the key, so their forms go on from the last page that had it. */
+function useLastAlive(page: Page | null): Page | null {
+  const last = useRef(page);
+  if (page?.type !== "none") last.current = page;
+  return last.current;
 }
 
 function Rows(props: { place: Place; pages: readonly Page[]; change: Change | null }) {
@@ -113,7 +112,7 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
       ),
     [pages],
   );
-  const unique = useMemo(() => uniqueElements(pages), [pages]);
+  const [rows, drafts] = useRows(pages);
   return (
     <>
       {hasJson && (
@@ -126,26 +125,22 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
           Indent JSON
         </label>
       )}
-      {pages.flatMap(({ binaries, handles, parts, rows, type }, n) =>
-        rows.map((row, i) => (
-          <ValueRow
-            key={
-              unique.has(row[1])
-                ? `= ${row[1]}`
-                : (parts[i] ?? handles?.[i]?.reference ?? `${n} ${i}`)
-            }
-            isFollowed={unique.has(row[1])}
-            {...rest}
-            indents={indents}
-            row={row}
-            note={noteOf(pages[n]!, i)}
-            type={type}
-            part={parts[i]!}
-            binary={binaries?.[i] ?? null}
-            handle={handles?.[i] ?? null}
-          />
-        )),
-      )}
+      {rows.map(({ i, isGone, isUnique, key, page }) => (
+        <ValueRow
+          key={key}
+          isFollowed={isUnique && !isGone}
+          isGone={isGone}
+          onDraft={(isOpen) => void (isOpen ? drafts.add(key) : drafts.delete(key))}
+          {...rest}
+          indents={indents}
+          row={page.rows[i]!}
+          note={noteOf(page, i)}
+          type={page.type}
+          part={page.parts[i]!}
+          binary={page.binaries?.[i] ?? null}
+          handle={page.handles?.[i] ?? null}
+        />
+      ))}
     </>
   );
 }
@@ -170,18 +165,21 @@ function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
   // The tools stay while other rows are loaded, so that they keep the focus.
   const [first, setFirst] = useState<Page | null>(null);
   if (pages[0] !== undefined && pages[0] !== first) setFirst(pages[0]);
+  const isGone = first?.type === "none";
+  const last = useLastAlive(first);
   const found = pages.reduce((sum, { rows }) => sum + rows.length, 0);
   useEffect(() => void (options.sought && found < ROWS_WANTED && more?.()), [pages]);
   const isShownAtOnce = first?.type === "string" && Boolean(first.handles?.[0]);
   const tree: Tree = {
     memory: props.memory,
-    version,
+    version: last,
+    isGone,
     load: (steps, cursor) => post("document", { ...place, steps, cursor }),
     change: seen.mayWrite ? change : null,
   };
   const root = useMemo(
-    () => (first?.type === JSON_TYPE ? (first.root ?? jsonValue(first.rows[0]![0]!)) : null),
-    [first],
+    () => (last?.type === JSON_TYPE ? (last.root ?? jsonValue(last.rows[0]![0]!)) : null),
+    [last],
   );
   return (
     <>
@@ -190,11 +188,13 @@ function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
         {error || first?.what} ·{" "}
         {seen.nodes.find((each) => each.id === (first?.node ?? node))?.name}
       </p>
-      {seen.mayWrite && first && first.type !== "none" && (
-        <>
-          <KeyTools change={change} id={id} page={first} />
-          <AddForm type={first.type} add={(part) => change({ kind: "add", ...part })} />
-        </>
+      {seen.mayWrite && first && !isGone && <KeyTools change={change} id={id} page={first} />}
+      {seen.mayWrite && last && (
+        <AddForm
+          type={last.type}
+          isGone={isGone}
+          add={(part) => change({ kind: "add", ...part })}
+        />
       )}
       {first?.facts && <Facts facts={first.facts} />}
       {first?.test && <ItemTest place={place} label={first.test} />}

@@ -1,5 +1,5 @@
 /** One field, element, member or entry, or a page of a string. */
-import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Binary, KeyChange, Place, RowHandle } from "../picture.ts";
 import { ActionButton, Form } from "./action.tsx";
 import { ConfirmedButton } from "./confirmation.tsx";
@@ -17,6 +17,9 @@ type Props = { readonly note: string } & Content & {
     type: string;
     /** The row stays the same element of a list when its index changes. */
     isFollowed: boolean;
+    /** The row is not among those loaded, and stays only for its draft. */
+    isGone: boolean;
+    onDraft(isOpen: boolean): void;
     indents: boolean;
     binary: Binary | null;
     handle: RowHandle | null;
@@ -69,40 +72,50 @@ function Editor(props: Draft & Pick<Props, "change" | "type"> & { close(): void 
   );
 }
 
-export function ValueRow({
-  binary,
-  change,
-  handle,
-  indents,
-  isFollowed,
-  note,
-  place,
-  type,
-  ...first
-}: Props) {
-  const [fetched, setFetched] = useState<{ of: Content["row"]; whole: Content } | null>(null);
-  const whole = fetched?.of === first.row ? fetched.whole : null;
+/** A row in full. After a reload it is fetched again, and stays in view until then. */
+function useWhole({ handle, isGone, place, row }: Props) {
+  const [fetched, setFetched] = useState<{ of: Content["row"]; whole: Draft } | null>(null);
+  const load = async () => {
+    const { reference } = handle!;
+    return { of: row, whole: { ...(await post("row", { ...place, reference })), reference } };
+  };
+  const isKept = !isGone && handle?.isCut && fetched?.of.at(-1) === row.at(-1);
+  useEffect(() => {
+    if (fetched === null || fetched.of === row) return;
+    if (!isKept) return setFetched(null);
+    let isCurrent = true;
+    void load()
+      .catch(() => null)
+      .then((next) => isCurrent && setFetched(next));
+    return () => {
+      isCurrent = false;
+    };
+  }, [row, fetched]);
+  return [isKept ? fetched!.whole : null, async () => setFetched(await load())] as const;
+}
+
+export function ValueRow(props: Props) {
+  const { binary, change, handle, indents, isFollowed, note, type } = props;
+  const [whole, fetchWhole] = useWhole(props);
   // An edit goes on from the row that it began with, whatever is loaded meanwhile.
   const [mode, setMode] = useState<"shown" | Draft | "edited">("shown");
   const box = useRef<HTMLDivElement>(null);
   // The button that had the focus is gone.
+  const focus = (): void => box.current?.focus({ preventScroll: true });
   useLayoutEffect(() => {
-    if (mode === "edited" || (mode === "shown" && fetched !== null))
-      box.current!.focus({ preventScroll: true });
-  }, [mode, fetched]);
-  const { part, row } = whole ?? first;
-  const draft = { part, row, reference: handle?.reference };
+    props.onDraft(typeof mode === "object");
+    if (mode === "edited") focus();
+  }, [mode]);
+  const draft = whole ?? { part: props.part, row: props.row, reference: handle?.reference };
+  const { part, row } = draft;
   if (typeof mode === "object") {
-    const moved = isFollowed && part !== null ? draft : mode;
+    const moved = isFollowed && props.part !== null ? draft : mode;
     return <Editor {...moved} type={type} change={change} close={() => setMode("edited")} />;
   }
+  if (props.isGone) return null;
   // The fields and values of an entry follow its ID.
   const isEntry = type === "stream";
-  const showAll = async (): Promise<void> =>
-    setFetched({
-      of: first.row,
-      whole: await post("row", { ...place, reference: handle!.reference }),
-    });
+  const showAll = (): Promise<void> => fetchWhole().then(focus);
   const cells = row.map((text, j) =>
     binary !== null && j === row.length - 1 ? (
       <BinaryValue key={j} name={j > 0 ? row[0]! : "the value"} binary={binary} escaped={text} />
