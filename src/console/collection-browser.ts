@@ -8,11 +8,14 @@ import type { Word } from "../client/connection.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, itemsOf, stringOf } from "../client/reply-values.ts";
 import { sha1Hex } from "../env/sha1.ts";
+import { digestOf } from "./json-path.ts";
+import type { OwnEdit } from "./picture.ts";
 import { bytesShown } from "./shown-text.ts";
 
 export const PAGE = 100;
 /** One request of a search reads this many pages at most. */
 const SEARCHED_PAGES = 20;
+const DIGEST_LENGTH = 40;
 const ARRAY_INDEX_MAX = "18446744073709551614";
 
 /** Sends a command with the key as its first argument. */
@@ -56,20 +59,29 @@ function byRank(rows: readonly Row[], cursor: string): Rows {
   return { rows, next: rows.length < PAGE ? null : String(Number(cursor) + PAGE) };
 }
 
+/**
+ * An index and a value do not tell equal elements apart. So a reference also names the places of
+ * the element's equals in its page, and the page's first `count` elements. A shift changes one of
+ * the two; other elements that are appended change neither.
+ */
+function surroundingsOf(digests: readonly string[], i: number, count: number): string {
+  const equals = digests.flatMap((digest, at) => (digest === digests[i] ? [at] : []));
+  return `${count} ${sha1Hex(Buffer.from(`${equals} ${digests.slice(0, count)}`))}`;
+}
+
 const list: Reader = async (ask, cursor, isReversed) => {
   const at = Number(cursor);
   const range = isReversed ? [-at - PAGE, -at - 1] : [at, at + PAGE - 1];
   const elements = itemsOf(await ask("LRANGE", ...range)).map(bytesOf);
-  // An index and a value do not tell equal elements apart, so the page must be unchanged too.
   const digests = elements.map((element) => sha1Hex(element));
-  const page = Buffer.from(digests.join());
   if (isReversed) digests.reverse();
   // From the end, indexes are negative, as LINDEX takes them.
   const rows = (isReversed ? elements.reverse() : elements).map((element, i) => {
     const index = Buffer.from(String(isReversed ? -at - i - 1 : at + i));
     const hasTwin = digests.indexOf(digests[i]!) !== digests.lastIndexOf(digests[i]!);
-    const named = rowOf([index, element, page], hasTwin ? 3 : 2, cursor, isReversed);
-    return { ...named, cells: [index, element] };
+    const { cells, reference } = rowOf([index, element], 2, cursor, isReversed);
+    const surroundings = surroundingsOf(digests, i, hasTwin ? digests.length : 0);
+    return { cells, reference: `${reference} ${surroundings}` };
   });
   return byRank(rows, cursor);
 };
@@ -152,9 +164,35 @@ export async function readRows(ask: Ask, type: string, reading: Reading): Promis
   return { rows, next };
 }
 
-/** Null if the row has gone, or has left its page. */
+async function pageOf(ask: Ask, type: string, reference: string) {
+  const [digest, reversed, cursor = "0"] = reference.split(" ");
+  const rows = (await READERS.get(type)?.(ask, cursor, reversed === "1"))?.rows ?? [];
+  return { rows, i: rows.findIndex((row) => row.reference.startsWith(`${digest} `)) };
+}
+
+/** For reading. Null if the row has gone, or has left its page. */
 export async function findRow(ask: Ask, type: string, reference: string): Promise<Row | null> {
-  const [, reversed, cursor = "0"] = reference.split(" ");
-  const page = await READERS.get(type)?.(ask, cursor, reversed === "1");
-  return page?.rows.find((row) => row.reference === reference) ?? null;
+  const { i, rows } = await pageOf(ask, type, reference);
+  return rows[i] ?? null;
+}
+
+/** The digest of a list's element as it was before the visitor's own edits. */
+function digestBefore({ cells, reference }: Row, edits: readonly OwnEdit[]): string {
+  const own = edits.filter((edit) => edit.reference.startsWith(reference.slice(0, DIGEST_LENGTH)));
+  const isOwn = own.length > 0 && own.at(-1)!.digest === digestOf(cells[1]!.toString());
+  return (isOwn ? own[0]!.reference : reference).slice(DIGEST_LENGTH, 2 * DIGEST_LENGTH);
+}
+
+/** For a change. Also null if an equal element of a list may have taken the row's index. */
+export async function findUnmoved(
+  ask: Ask,
+  type: string,
+  reference: string,
+  since: readonly OwnEdit[] = [],
+): Promise<Row | null> {
+  const { i, rows } = await pageOf(ask, type, reference);
+  if (i < 0 || type !== "list") return rows[i] ?? null;
+  const [count, digest] = reference.split(" ").slice(3);
+  const digests = rows.map((row) => digestBefore(row, since));
+  return surroundingsOf(digests, i, Number(count)) === `${count} ${digest}` ? rows[i]! : null;
 }

@@ -3,7 +3,7 @@ import type { Word } from "../client/connection.ts";
 import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
-import { findRow } from "./collection-browser.ts";
+import { findUnmoved } from "./collection-browser.ts";
 import { matchText, stepsOf } from "./document-browser.ts";
 import { digestOf, pathText, type Surroundings } from "./json-path.ts";
 import { askerOf } from "./key-browser.ts";
@@ -14,6 +14,7 @@ import {
   JSON_TYPE,
   type KeyChange,
   type NewPart,
+  type OwnEdit,
   STATUS,
 } from "./picture.ts";
 import { hasRules } from "./series-browser.ts";
@@ -60,7 +61,7 @@ async function edit(
   peers: Peers,
   address: string,
   key: Buffer,
-  { old, part, reference, text }: KeyChange & { kind: "edit" },
+  { old, part, reference, since, text }: KeyChange & { kind: "edit" },
 ): Promise<void> {
   const name = Buffer.from(part, "base64");
   await peers.call(address, "WATCH", key);
@@ -76,7 +77,7 @@ async function edit(
   if (
     type === "list" &&
     reference &&
-    !(await findRow(askerOf(peers, address, key), type, reference))
+    !(await findUnmoved(askerOf(peers, address, key), type, reference, since))
   )
     throw new Denial(STATUS.refused, CHANGED);
   const writes = [write];
@@ -196,7 +197,7 @@ async function removeRow(
   const type = stringOf(await ask("TYPE"));
   // Only an index means another element after a change.
   if (type === "list" || type === "array") await ask("WATCH");
-  const [name] = (await findRow(ask, type, reference))?.cells ?? [];
+  const [name] = (await findUnmoved(ask, type, reference))?.cells ?? [];
   if (name === undefined) throw new Denial(STATUS.refused, CHANGED);
   if (type === "list") {
     const mark = `removed ${reference}`;
@@ -267,6 +268,11 @@ function surroundingsOf(value: unknown): Surroundings | null {
   return { depth: Number(depth), digest: String(digest) };
 }
 
+function ownEditOf(value: unknown): OwnEdit {
+  const { digest, reference } = Object(value) as Record<string, unknown>;
+  return { digest: String(digest), reference: String(reference) };
+}
+
 export function changeOf(body: Readonly<Record<string, unknown>>): KeyChange {
   const text = (field: string): string => String(body[field] ?? "");
   const kind = text("kind");
@@ -282,6 +288,7 @@ export function changeOf(body: Readonly<Record<string, unknown>>): KeyChange {
       old: text("old"),
       text: text("text"),
       reference: text("reference"),
+      since: [body["since"] ?? []].flat().map(ownEditOf),
     };
   const steps = stepsOf(body["steps"]);
   const within = surroundingsOf(body["within"]);

@@ -275,11 +275,16 @@ export type DocumentChange = { readonly steps: Steps; readonly within?: Surround
   | { readonly kind: "insert"; readonly name: string | null; readonly text: string }
 );
 
+/** One of the visitor's own edits: the row as it was, and the `digestOf` its new text. */
+export type OwnEdit = { readonly reference: string; readonly digest: string };
+
 /** An edit replaces the last text of a row, which must still be `old`, and at its `reference`. */
 export type KeyChange =
   | DocumentChange
   | {
       readonly kind: "edit";
+      /** Those since `reference` was read. */
+      readonly since?: readonly OwnEdit[];
       readonly part: string;
       readonly old: string;
       readonly text: string;

@@ -319,6 +319,33 @@ test("help keeps its indents, and another status shows its leading space", async
   assert.match(await reply(`EVAL "return {{ok=' a'}}" 0`), /\\x20a/);
 });
 
+test("an element with a twin is changed unless an equal one may have taken its index", async (t) => {
+  const { server, store } = await single(t);
+  const { url, stop } = await startConsole(server.port, "--allow-writes");
+  t.after(stop);
+  const { post, status } = visitor(url);
+  const place = { id: btoa("l"), node: "" };
+  for (const [elements, lines, expected] of [
+    ["a b a", "RPUSH l z", 200],
+    ["a a a", "LPOP l", STATUS.refused],
+    ["a a a", "LPUSH l a", STATUS.refused],
+    ["a b", "LPUSH l a", STATUS.refused],
+    ["a b a", "LPUSH l b a", STATUS.refused],
+    ["a a b", "LREM l 1 a", STATUS.refused],
+    ["a b a c", "LPOP l 2,RPUSH l a d", STATUS.refused],
+  ] as const) {
+    store.call("DEL", "l");
+    store.rpush("l", ...(elements.split(" ") as [string]));
+    const { handles, parts } = await post("value", { ...place, cursor: "0" });
+    const row = { ...place, reference: handles![0]!.reference };
+    for (const line of lines.split(",")) store.call(...(line.split(" ") as [string]));
+    assert.deepEqual((await post("row", row)).row, ["0", "a"]);
+    const edit = { ...row, kind: "edit", part: parts[0], old: "a", text: "x" };
+    assert.equal(await status("change", edit), expected, `${elements}: ${lines}`);
+    assert.equal(await status("change", { ...row, kind: "remove-row" }), STATUS.refused);
+  }
+});
+
 test("behind a unix socket with a password it works on keys", async (t) => {
   const folder = temporaryFolder();
   const server = await startZeroHop({

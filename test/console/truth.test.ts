@@ -277,6 +277,22 @@ describe("the console tells the truth", needs("chromium"), () => {
     await page.unrouteAll({ behavior: "ignoreErrors" });
   });
 
+  test("saving one element of a list does not outdate the draft of a twin", async (t) => {
+    const { port, store } = await single(t);
+    store.rpush("list", "a", "b", "a");
+    const page = await visit(t, port, `tab=Keys&key=${btoa("list")}`);
+    const drafts = page.getByLabel("New value");
+    for (const text of ["first", "second"]) {
+      await button(page, "Edit").click();
+      await drafts.last().fill(text);
+    }
+    for (const text of ["second", "first"]) {
+      await page.getByText("Save").last().click();
+      await page.locator(".value").getByText(text).or(page.getByRole("alert")).waitFor();
+    }
+    assert.deepEqual(store.lrange("list", 0, -1), ["first", "second", "a"]);
+  });
+
   test("the expiry counts down, but not while its box has the focus", async (t) => {
     const { port, store } = await single(t);
     store.set("k", "v", { EX: 3600 });

@@ -1,6 +1,13 @@
 /** One key's value, a page at a time, and the changes that a console which may write offers. */
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import { type Api, JSON_TYPE, type Key, type KeyChange, type Place } from "../picture.ts";
+import {
+  type Api,
+  JSON_TYPE,
+  type Key,
+  type KeyChange,
+  type OwnEdit,
+  type Place,
+} from "../picture.ts";
 import { Form } from "./action.tsx";
 import { AddForm } from "./add-form.tsx";
 import { jsonValue, showsJson } from "./json-text.ts";
@@ -113,6 +120,7 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
     [pages],
   );
   const [rows, drafts] = useRows(pages);
+  const [edits] = useState<OwnEdit[]>([]);
   return (
     <>
       {hasJson && (
@@ -132,6 +140,7 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
           isGone={isGone}
           onDraft={(isOpen) => void (isOpen ? drafts.add(key) : drafts.delete(key))}
           {...rest}
+          edits={edits}
           indents={indents}
           row={page.rows[i]!}
           note={noteOf(page, i)}

@@ -1,6 +1,7 @@
 /** One field, element, member or entry, or a page of a string. */
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { Binary, KeyChange, Place, RowHandle } from "../picture.ts";
+import { digestOf } from "../json-path.ts";
+import type { Binary, KeyChange, OwnEdit, Place, RowHandle } from "../picture.ts";
 import { ActionButton, Form } from "./action.tsx";
 import { ConfirmedButton } from "./confirmation.tsx";
 import { indentedShown } from "./json-text.ts";
@@ -10,7 +11,9 @@ import { BinaryValue } from "./vector-value.tsx";
 
 /** `part` is null for a row that cannot be edited. */
 type Content = { readonly row: readonly string[]; readonly part: string | null };
-type Draft = Content & { readonly reference: string | undefined };
+type Loaded = Content & { readonly reference: string | undefined };
+/** `editsSeen` is the number of own edits that came before it. */
+type Draft = Loaded & { readonly editsSeen: number };
 
 type Props = { readonly note: string } & Content & {
     place: Place;
@@ -20,6 +23,8 @@ type Props = { readonly note: string } & Content & {
     /** The row is not among those loaded, and stays only for its draft. */
     isGone: boolean;
     onDraft(isOpen: boolean): void;
+    /** The visitor's edits of this list, which every row adds to. */
+    edits: OwnEdit[];
     indents: boolean;
     binary: Binary | null;
     handle: RowHandle | null;
@@ -34,7 +39,7 @@ function textOf(shown: string): string {
   );
 }
 
-function Editor(props: Draft & Pick<Props, "change" | "type"> & { close(): void }) {
+function Editor(props: Draft & Pick<Props, "change" | "edits" | "type"> & { close(): void }) {
   const area = useFocus<HTMLTextAreaElement>();
   const old = textOf(props.row.at(-1)!);
   const save = async (field: (name: string) => string): Promise<void> => {
@@ -42,9 +47,12 @@ function Editor(props: Draft & Pick<Props, "change" | "type"> & { close(): void 
       kind: "edit",
       part: props.part!,
       reference: props.reference,
+      since: props.edits.slice(props.editsSeen),
       old,
       text: field("text"),
     });
+    if (props.type === "list")
+      props.edits.push({ reference: props.reference!, digest: digestOf(field("text")) });
     props.close();
   };
   const press = (event: KeyboardEvent): void => {
@@ -74,7 +82,7 @@ function Editor(props: Draft & Pick<Props, "change" | "type"> & { close(): void 
 
 /** A row in full. After a reload it is fetched again, and stays in view until then. */
 function useWhole({ handle, isGone, place, row }: Props) {
-  const [fetched, setFetched] = useState<{ of: Content["row"]; whole: Draft } | null>(null);
+  const [fetched, setFetched] = useState<{ of: Content["row"]; whole: Loaded } | null>(null);
   const load = async () => {
     const { reference } = handle!;
     return { of: row, whole: { ...(await post("row", { ...place, reference })), reference } };
@@ -95,7 +103,7 @@ function useWhole({ handle, isGone, place, row }: Props) {
 }
 
 export function ValueRow(props: Props) {
-  const { binary, change, handle, indents, isFollowed, note, type } = props;
+  const { binary, change, edits, handle, indents, isFollowed, note, type } = props;
   const [whole, fetchWhole] = useWhole(props);
   // An edit goes on from the row that it began with, whatever is loaded meanwhile.
   const [mode, setMode] = useState<"shown" | Draft | "edited">("shown");
@@ -106,11 +114,12 @@ export function ValueRow(props: Props) {
     props.onDraft(typeof mode === "object");
     if (mode === "edited") focus();
   }, [mode]);
-  const draft = whole ?? { part: props.part, row: props.row, reference: handle?.reference };
+  const loaded = whole ?? { part: props.part, row: props.row, reference: handle?.reference };
+  const draft = { ...loaded, editsSeen: edits.length };
   const { part, row } = draft;
   if (typeof mode === "object") {
     const moved = isFollowed && props.part !== null ? draft : mode;
-    return <Editor {...moved} type={type} change={change} close={() => setMode("edited")} />;
+    return <Editor {...moved} {...{ change, edits, type }} close={() => setMode("edited")} />;
   }
   if (props.isGone) return null;
   // The fields and values of an entry follow its ID.
