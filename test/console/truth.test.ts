@@ -293,6 +293,24 @@ describe("the console tells the truth", needs("chromium"), () => {
     assert.deepEqual(store.lrange("list", 0, -1), ["first", "second", "a"]);
   });
 
+  test("a row of a list keeps the focus when saved, and its draft when it gets a twin", async (t) => {
+    const { port, store } = await single(t);
+    store.rpush("list", "a", "b", "c");
+    const page = await visit(t, port, `tab=Keys&key=${btoa("list")}`);
+    const rows = page.locator(".value");
+    await rows.nth(2).getByText("Edit").click();
+    await page.getByLabel("New value").fill("typed");
+    await rows.nth(1).getByText("Edit").click();
+    await page.getByLabel("New value").first().fill("c");
+    await button(page, "Save").click();
+    await rows.getByText("c", { exact: true }).first().waitFor();
+    assert.deepEqual(await page.locator(".value:focus pre").allTextContents(), ["1", "c"]);
+    assert.equal(await page.getByLabel("New value").inputValue(), "typed");
+    await button(page, "Save").click();
+    await rows.getByText("typed").waitFor();
+    assert.deepEqual(store.lrange("list", 0, -1), ["a", "c", "typed"]);
+  });
+
   test("the expiry counts down, but not while its box has the focus", async (t) => {
     const { port, store } = await single(t);
     store.set("k", "v", { EX: 3600 });

@@ -133,10 +133,10 @@ function Rows(props: { place: Place; pages: readonly Page[]; change: Change | nu
           Indent JSON
         </label>
       )}
-      {rows.map(({ i, isGone, isUnique, key, page }) => (
+      {rows.map(({ i, isGone, key, page, unique }) => (
         <ValueRow
           key={key}
-          isFollowed={isUnique && !isGone}
+          isFollowed={unique !== null && !isGone}
           isGone={isGone}
           onDraft={(isOpen) => void (isOpen ? drafts.add(key) : drafts.delete(key))}
           {...rest}

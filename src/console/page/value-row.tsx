@@ -1,5 +1,5 @@
 /** One field, element, member or entry, or a page of a string. */
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { digestOf } from "../json-path.ts";
 import type { Binary, KeyChange, OwnEdit, Place, RowHandle } from "../picture.ts";
 import { ActionButton, Form } from "./action.tsx";
@@ -12,8 +12,8 @@ import { BinaryValue } from "./vector-value.tsx";
 /** `part` is null for a row that cannot be edited. */
 type Content = { readonly row: readonly string[]; readonly part: string | null };
 type Loaded = Content & { readonly reference: string | undefined };
-/** `editsSeen` is the number of own edits that came before it. */
-type Draft = Loaded & { readonly editsSeen: number };
+/** `editsSeen` is the number of own edits that came before its row was loaded. */
+type Draft = Loaded & { readonly editsSeen: number; readonly isFollowed: boolean };
 
 type Props = { readonly note: string } & Content & {
     place: Place;
@@ -115,11 +115,14 @@ export function ValueRow(props: Props) {
     if (mode === "edited") focus();
   }, [mode]);
   const loaded = whole ?? { part: props.part, row: props.row, reference: handle?.reference };
-  const draft = { ...loaded, editsSeen: edits.length };
+  const editsSeen = useMemo(() => edits.length, [props.row]);
+  const draft = { ...loaded, editsSeen, isFollowed };
   const { part, row } = draft;
   if (typeof mode === "object") {
-    const moved = isFollowed && props.part !== null ? draft : mode;
-    return <Editor {...moved} {...{ change, edits, type }} close={() => setMode("edited")} />;
+    // Once the element has changed or has had a twin, nothing tells where it goes.
+    const isSame = isFollowed && props.part !== null && row[1] === mode.row[1];
+    if (mode.isFollowed) Object.assign(mode, isSame ? draft : { isFollowed: false });
+    return <Editor {...mode} {...{ change, edits, type }} close={() => setMode("edited")} />;
   }
   if (props.isGone) return null;
   // The fields and values of an entry follow its ID.
