@@ -58,6 +58,7 @@ export class Jobs {
       const [job, layout] = await Promise.all([operation.plan(words), layoutOf(peers, seed)]);
       const id = randomHex(16);
       this.#plans.set(id, { watcher, peers, operation, job, words, layout });
+      peers.rest(() => this.#plans.has(id));
       const [oldest] = this.#plans.values();
       if (this.#plans.size > PLANS_MAX) this.forget((plan) => plan === oldest);
       return { ...planOf(job), id };

@@ -142,6 +142,13 @@ export class OwnPeers extends Peers {
     });
   }
 
+  /** Soon closes the connections, if `isIdle` holds by then. Later requests open new ones. */
+  rest(isIdle: () => boolean): void {
+    later(LINGER_MS, () => {
+      if (isIdle()) for (const connection of this.#connections) connection.dismiss();
+    });
+  }
+
   /** Closes the connections once every monitor has seen their last command. */
   release(): void {
     if (this.#own.monitors === 0) this.close();

@@ -346,6 +346,24 @@ test("an element with a twin is changed unless an equal one may have taken its i
   }
 });
 
+test("a plan that waits holds no connection, and can still be started", async (t) => {
+  const cluster = await startCluster({ replicas: 0, clusterNodeTimeout: 60_000 });
+  const [source, target] = [cluster.primaryOf("{b}"), cluster.primaryOf("{a}")];
+  const { url, stop } = await startConsole(source.port, "--allow-writes");
+  t.after(() => Promise.all([stop(), cluster.stop()]));
+  const { post } = visitor(url);
+  const { name, round } = await post("view", {});
+  await post("view", { after: round });
+  const count = () => String(source.store!.call("CLIENT", "LIST")).split("zerohop-console").length;
+  const before = count();
+  const words = ["reshard", "", "--to", `127.0.0.1:${target.port}`, "--slots", "3300"];
+  const { id } = await post("plan", { words });
+  for (let n = 0; n < 3; n++) await post("plan", { words });
+  await eventually(() => count() <= before);
+  await post("run", { id, confirmed: name });
+  await eventually(async () => /Reshard to \S+ done/.test(JSON.stringify(await post("view", {}))));
+});
+
 test("behind a unix socket with a password it works on keys", async (t) => {
   const folder = temporaryFolder();
   const server = await startZeroHop({
