@@ -14,9 +14,14 @@ export function pathText(steps: Steps): string {
 
 /**
  * An index means another element once its array has changed. So a change below an array names the
- * value at its first `depth` steps, which must still have this digest.
+ * value at its first `depth` steps, which must still have this digest. With `isUnique` that value is
+ * an element, and no other of its array may equal it.
  */
-export type Surroundings = { readonly depth: number; readonly digest: string };
+export type Surroundings = {
+  readonly depth: number;
+  readonly digest: string;
+  readonly isUnique?: boolean;
+};
 
 /** FNV-1a and the length. It detects accidents, and a page may lack `crypto.subtle`. */
 export function digestOf(text: string): string {

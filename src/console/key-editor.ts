@@ -5,7 +5,8 @@ import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { findUnmoved } from "./collection-browser.ts";
 import { matchText, stepsOf } from "./document-browser.ts";
-import { digestOf, pathText, type Surroundings } from "./json-path.ts";
+import { digestOf, pathText, type Steps, type Surroundings } from "./json-path.ts";
+import { childrenOf } from "./json-text.ts";
 import { askerOf } from "./key-browser.ts";
 import {
   CHANGED,
@@ -117,6 +118,20 @@ async function documentWrite(
   return isLast ? ["JSON.CLEAR", key, "$"] : ["JSON.DEL", key, path];
 }
 
+async function isAsSeen(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  steps: Steps,
+  { depth, digest, isUnique }: Surroundings,
+): Promise<boolean> {
+  const path = pathText(steps.slice(0, isUnique ? depth - 1 : depth));
+  const around = matchText(await peers.call(address, "JSON.GET", key, path));
+  if (!isUnique) return digestOf(around) === digest;
+  const equals = childrenOf(around).filter(({ text }) => digestOf(text!) === digest);
+  return equals.length === 1 && equals[0]!.step === steps[depth - 1];
+}
+
 /** Writes only the value at one path, so other changes to the document stay. */
 async function changeDocument(
   peers: Peers,
@@ -127,16 +142,8 @@ async function changeDocument(
   await peers.call(address, "WATCH", key);
   if (stringOf(await peers.call(address, "TYPE", key)) !== JSON_TYPE)
     throw new Denial(STATUS.refused, CHANGED);
-  const { steps, within } = change;
-  if (within) {
-    const around = await peers.call(
-      address,
-      "JSON.GET",
-      key,
-      pathText(steps.slice(0, within.depth)),
-    );
-    if (digestOf(matchText(around)) !== within.digest) throw new Denial(STATUS.refused, CHANGED);
-  }
+  if (change.within && !(await isAsSeen(peers, address, key, change.steps, change.within)))
+    throw new Denial(STATUS.refused, CHANGED);
   const write = await documentWrite(peers, address, key, change);
   if ((await commit(peers, address, [write])).mark === "nil")
     throw new Denial(STATUS.refused, "The object has that member already. Nothing was written.");
@@ -264,8 +271,8 @@ export async function changeKey(
 
 function surroundingsOf(value: unknown): Surroundings | null {
   if (value === undefined || value === null) return null;
-  const { depth, digest } = value as Record<string, unknown>;
-  return { depth: Number(depth), digest: String(digest) };
+  const { depth, digest, isUnique } = value as Record<string, unknown>;
+  return { depth: Number(depth), digest: String(digest), isUnique: isUnique === true };
 }
 
 function ownEditOf(value: unknown): OwnEdit {

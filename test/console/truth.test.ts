@@ -311,6 +311,25 @@ describe("the console tells the truth", needs("chromium"), () => {
     assert.deepEqual(store.lrange("list", 0, -1), ["a", "c", "typed"]);
   });
 
+  test("a JSON edit depends on its own element, unless that has a twin", async (t) => {
+    const { port, store } = await single(t);
+    const page = await visit(t, port, `tab=Keys&key=${btoa("doc")}`);
+    for (const [list, line, isSaved] of [
+      ['{"q":1},{"q":2}', "JSON.NUMINCRBY doc $.l[1].q 1", true],
+      ['{"q":1},{"q":1}', "JSON.ARRPOP doc $.l 0", false],
+      ['{"q":1},{"q":2}', 'JSON.ARRINSERT doc $.l 0 {"q":1}', false],
+    ] as const) {
+      store.call("JSON.SET", "doc", "$", `{"l":[${list}]}`);
+      await page.reload();
+      await button(page, "Edit $.l[0].q").click();
+      store.call(...(line.split(" ") as [string]));
+      await page.getByLabel("New value").fill("50");
+      await button(page, "Save").click();
+      await page.locator(".tree pre").getByText("50").or(page.getByRole("alert")).waitFor();
+      assert.equal(String(store.call("JSON.GET", "doc")).includes("50"), isSaved, line);
+    }
+  });
+
   test("the expiry counts down, but not while its box has the focus", async (t) => {
     const { port, store } = await single(t);
     store.set("k", "v", { EX: 3600 });

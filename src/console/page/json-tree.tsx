@@ -6,6 +6,7 @@ import { useEffect, useMemo, useState } from "preact/hooks";
 import { counted, size } from "../../tool/wording.ts";
 import { visible, visibleLine } from "../escapes.ts";
 import { digestOf, pathText, type Steps, type Surroundings } from "../json-path.ts";
+import { childrenOf, indented } from "../json-text.ts";
 import {
   type DocumentChange,
   type DocumentPage,
@@ -15,7 +16,6 @@ import {
 } from "../picture.ts";
 import { ConfirmedButton } from "./confirmation.tsx";
 import { JsonEditor } from "./json-editor.tsx";
-import { childrenOf, indented } from "./json-text.ts";
 import { Button } from "./parts.tsx";
 import { usePages } from "./requests.ts";
 import { preview } from "./vector-value.tsx";
@@ -37,7 +37,10 @@ export type Tree = {
   readonly change: ((change: DocumentChange) => Promise<unknown>) | null;
 };
 
-/** `within` is the outermost array around a value, or the largest part of it that the page has. */
+/**
+ * `within` is the element of the outermost array around a value, or that array if the element has
+ * a twin, or the largest part of the array that the page has.
+ */
 type Spot = { tree: Tree; steps: Steps; within: Surroundings | null };
 type Props = Spot & { value: JsonValue };
 
@@ -53,15 +56,34 @@ function isVector(type: string, children: readonly JsonChild[]): boolean {
   return type === "array" && children.length >= VECTOR_MIN && areNumbers;
 }
 
-function Children({ tree, steps, within, of }: Spot & { of: readonly JsonChild[] }) {
+type Family = Spot & { of: readonly JsonChild[] };
+
+/** What binds each of the children. */
+function useSurroundings({ of, steps, within }: Family): Spot["within"][] {
+  const isOutermost = within?.depth === steps.length && !steps.some(Number.isInteger);
+  return useMemo(() => {
+    if (!isOutermost) return of.map(() => within);
+    const digests = of.map(({ text }) => digestOf(text!));
+    const groups = Map.groupBy(digests, (digest) => digest);
+    return digests.map((digest) =>
+      groups.get(digest)!.length === 1
+        ? { depth: steps.length + 1, digest, isUnique: true }
+        : within,
+    );
+  }, [of, within]);
+}
+
+function Children({ most, ...family }: Family & { most?: number }) {
+  const { of, steps, tree } = family;
+  const surroundings = useSurroundings(family);
   return (
     <ul>
-      {of.map((child) => (
+      {of.slice(0, most).map((child, i) => (
         <Branch
           key={child.step}
           tree={tree}
           steps={[...steps, child.step]}
-          within={within}
+          within={surroundings[i]!}
           value={child}
         />
       ))}
@@ -87,11 +109,11 @@ function useShown({ memory: { shown } }: Tree, steps: Steps) {
   return [most, showMore] as const;
 }
 
-function KnownChildren({ tree, steps, within, of }: Parameters<typeof Children>[0]) {
+function KnownChildren({ tree, steps, within, of }: Family) {
   const [most, showMore] = useShown(tree, steps);
   return (
     <>
-      <Children tree={tree} steps={steps} within={within} of={of.slice(0, most)} />
+      <Children tree={tree} steps={steps} within={within} of={of} most={most} />
       {of.length > most && !tree.isGone && <More left={of.length - most} onClick={showMore} />}
     </>
   );

@@ -1,5 +1,6 @@
 /** One key's value, a page at a time, and the changes that a console which may write offers. */
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { jsonValue, showsJson } from "../json-text.ts";
 import {
   type Api,
   JSON_TYPE,
@@ -10,7 +11,6 @@ import {
 } from "../picture.ts";
 import { Form } from "./action.tsx";
 import { AddForm } from "./add-form.tsx";
-import { jsonValue, showsJson } from "./json-text.ts";
 import { JsonTree, type Tree, type TreeMemory } from "./json-tree.tsx";
 import { KeyTools } from "./key-tools.tsx";
 import type { OpenKey } from "./open-key.ts";

@@ -1,10 +1,10 @@
 /** One field, element, member or entry, or a page of a string. */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { digestOf } from "../json-path.ts";
+import { indentedShown } from "../json-text.ts";
 import type { Binary, KeyChange, OwnEdit, Place, RowHandle } from "../picture.ts";
 import { ActionButton, Form } from "./action.tsx";
 import { ConfirmedButton } from "./confirmation.tsx";
-import { indentedShown } from "./json-text.ts";
 import { Button, useFocus } from "./parts.tsx";
 import { post } from "./requests.ts";
 import { BinaryValue } from "./vector-value.tsx";

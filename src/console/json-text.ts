@@ -2,7 +2,7 @@
  * Indents and splits JSON. It moves tokens and parses none, so long numbers and repeated names
  * stay.
  */
-import type { JsonChild, JsonValue } from "../picture.ts";
+import type { JsonChild, JsonValue } from "./picture.ts";
 
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
 const TYPES: Readonly<Record<string, string>> = {
