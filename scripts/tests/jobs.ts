@@ -82,6 +82,8 @@ function groupOf(file: string): string {
   const folder = /^(?:src\/[^/]+|sim\/(?:stories|nodes|step)|scripts)\//.exec(file)?.[0];
   if (folder === undefined || startsServers(file)) return file;
   if (/await import\(|moduleLoadList/.test(sourceOf(file))) return file;
+  // On a slow machine, one process would not get through all stories within a job's limit.
+  if (folder === "sim/stories/") return `${folder} ${file < `${folder}p` ? "a-o" : "p-z"}`;
   return file.startsWith("src/") && !isQuick(file) ? `${folder} seeded` : folder;
 }
 

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { writersOf } from "../nodes/checks.ts";
 import { PORT, type SimServer } from "../nodes/server.ts";
+import { expectMark } from "./expect-mark.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 /** In slots of the second primary. */
@@ -51,7 +52,7 @@ const EPOCHS = ["the destination", "nobody", "the source", "both"] as const;
 
 for (const way of WAYS) {
   for (const epoch of EPOCHS) {
-    test(`a successor keeps its writes if ${epoch} took an epoch, and the old primary ${way}`, () => {
+    test(`a successor keeps its writes if ${epoch} took an epoch, and the old primary ${way}`, (t) => {
       const { asking, cutOff, primary, replica, rest, servers, stage } = shardWith();
       const [source, third] = [servers[1]!, servers[2]!];
       if (epoch === "nobody" || epoch === "the source") {
@@ -69,6 +70,7 @@ for (const way of WAYS) {
       assert.equal(asking(replica, "SET", KEY, "new"), "OK");
       const hasSourceEpoch = epoch === "the source" || epoch === "both";
       if (hasSourceEpoch) assert.match(String(source.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
+      else expectMark(t, "a successor takes the slot that its primary claimed unheard");
       stage.time.run(TIMEOUT_MS);
 
       const healRest = cutOff(primary, way === "reaches only the source" ? [third, replica] : []);
