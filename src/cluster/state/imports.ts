@@ -1,6 +1,6 @@
 /**
- * The imports that this node has ended, key by key. It has the only copy of their keys, and must not
- * lose them to a node that has taken a newer epoch without knowing that: the source, or its
+ * The imports that this node has ended, key by key. It has the only copy of their keys, and must
+ * not lose them to a node that has taken a newer epoch without knowing that: the source, or its
  * successor. So it keeps such a slot, and outbids that node.
  *
  * If the source has not heard the claim for long, an operator may have called the move off, and the
