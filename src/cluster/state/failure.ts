@@ -64,9 +64,9 @@ export class FailureDetector {
     return true;
   }
 
-  /** A replica waits for its primary's answer. */
+  /** A replica waits for its primary's answer. Replicas of each other would have this go round. */
   doubt(primary: ClusterNode): void {
-    if (this.#view.myself.isVoter) this.#busSender.ask(primary);
+    if (this.#view.myself.isVoter && primary.isPrimary) this.#busSender.ask(primary);
   }
 
   #failByMajority(node: ClusterNode): void {
