@@ -64,7 +64,7 @@ export class FailureDetector {
     return true;
   }
 
-  /** A replica waits for its primary's answer. Replicas of each other would have this go round. */
+  /** A replica waits for its primary's answer. Two replicas of each other would cause a loop. */
   doubt(primary: ClusterNode): void {
     if (this.#view.myself.isVoter && primary.isPrimary) this.#busSender.ask(primary);
   }

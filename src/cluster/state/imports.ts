@@ -80,6 +80,7 @@ export class Imports {
       const move = this.#unreleased.get(slot);
       return move?.from === node ? [[slot, move] as const] : [];
     });
+    // Not `some`: each move must note when its source has answered.
     if (moves.filter(([, move]) => this.#awaitsObjection(move)).length > 0) return false;
     if (moves.length > 0) mark("a destination outbids its unaware source");
     for (const [slot, move] of moves) if (--move.outbidsLeft === 0) this.#unreleased.delete(slot);
