@@ -68,10 +68,11 @@ export class Imports {
     const { host, myself, nowMs, settings, slots } = this.#view;
     const move = this.#ended.get(slot);
     if (move === undefined || host.isHandingSlotsOver?.()) return false;
+    // A source that follows its last slot repeats this node's claim, and may later replace it.
+    if (node.shardId === myself.shardId) return false;
     if (node === move.from) return this.#unreleased.has(slot) && slots.migrating.get(slot) !== node;
     const isRecent = nowMs - move.atMs <= VOTE_TIMEOUTS * settings.nodeTimeoutMs;
-    const isSuccessor = node.shardId === move.shardId && node.shardId !== myself.shardId;
-    return isRecent && isSuccessor && !slots.migrating.has(slot);
+    return isRecent && node.shardId === move.shardId && !slots.migrating.has(slot);
   }
 
   /** Whether to outbid `node` for these slots now. If so, that is counted. */
