@@ -119,3 +119,27 @@ for (const way of ["heals", "restarts"]) {
     });
   }
 }
+
+for (const takesEpoch of [false, true]) {
+  const claim = takesEpoch ? "a new epoch" : "its old epoch";
+  test(`a destination with ${claim} rejoins, and outbids its source's successor`, () => {
+    const { primary, replica, rest, servers, stage } = cluster(6);
+    const [source, successor] = [servers[1]!, servers[4]!];
+    (takesEpoch ? source : primary).ask("CLUSTER", "BUMPEPOCH");
+    stage.time.run(500);
+    const end = move(KEY, source, primary);
+    stage.time.run(50);
+    const sideOf = (one: unknown) => [primary, replica].includes(one as never);
+    const isServer = (one: unknown) => servers.includes(one as never);
+    const heal = stage.cut((a, b) => isServer(a) && isServer(b) && sideOf(a) !== sideOf(b));
+    end(primary);
+    assert.equal(primary.ask("SET", KEY, "new"), "OK");
+    assert.equal(successor.ask("CLUSTER", "FAILOVER"), "OK");
+    stage.time.run(1.3 * TIMEOUT_MS);
+    assert.equal(successor.replication("role"), "master");
+    heal();
+    stage.time.run(4 * TIMEOUT_MS);
+    assert.equal(primary.ask("GET", KEY), "new");
+    rest();
+  });
+}
