@@ -24,7 +24,7 @@ type View = {
   readonly slots: SlotTable;
 };
 
-type Import = { readonly from: ClusterNode; readonly shardId: string; readonly atMs: number };
+type Import = { readonly from: ClusterNode; readonly shardId: string; atMs: number };
 
 type Unreleased = {
   readonly from: ClusterNode;
@@ -73,6 +73,11 @@ export class Imports {
     if (node === move.from) return this.#unreleased.has(slot) && slots.migrating.get(slot) !== node;
     const isRecent = nowMs - move.atMs <= VOTE_TIMEOUTS * settings.nodeTimeoutMs;
     return isRecent && node.shardId === move.shardId && !slots.migrating.has(slot);
+  }
+
+  /** This node must wait before it outbids a claim to these slots. They stay recent meanwhile. */
+  postpone(slots: readonly number[]): void {
+    for (const slot of slots) this.#ended.get(slot)!.atMs = this.#view.nowMs;
   }
 
   /** Whether to outbid `node` for these slots now. If so, that is counted. */
