@@ -143,3 +143,28 @@ for (const takesEpoch of [false, true]) {
     rest();
   });
 }
+
+for (const way of ["heals", "restarts"]) {
+  test(`a destination that ${way} keeps a slot that its source's successor still migrates`, () => {
+    const { rest, servers, stage } = cluster(6);
+    const [destination, source, successor] = [servers[1]!, servers[2]!, servers[5]!];
+    assert(idOf(destination) < idOf(successor), "the destination would lose a tie");
+    const key = "{a}";
+    source.ask("CLUSTER", "BUMPEPOCH");
+    stage.time.run(500);
+    const end = move(key, source, destination);
+    stage.time.run(50);
+    const sideOf = (one: unknown) => [destination, servers[4]].includes(one as never);
+    const isServer = (one: unknown) => servers.includes(one as never);
+    const heal = stage.cut((a, b) => isServer(a) && isServer(b) && sideOf(a) !== sideOf(b));
+    end(destination);
+    if (way === "restarts") destination.kill();
+    assert.equal(successor.ask("CLUSTER", "FAILOVER"), "OK");
+    stage.time.run(way === "restarts" ? 1000 : 3 * TIMEOUT_MS);
+    heal();
+    if (way === "restarts") destination.start();
+    stage.time.run(4 * TIMEOUT_MS);
+    assert.equal(destination.ask("GET", key), "old");
+    rest();
+  });
+}
