@@ -11,6 +11,7 @@ import { cluster, TIMEOUT_MS } from "./shard.ts";
 const [EARLIER, KEY] = Array.from({ length: 20 }, (_, n) => `k${n}`).filter(
   (key) => slotOf(key) > 6000 && slotOf(key) < 10_000,
 ) as [string, string];
+const OF_THIRD = "{a}";
 
 const idOf = (node: SimServer) => String(node.ask("CLUSTER", "MYID"));
 
@@ -120,51 +121,78 @@ for (const way of ["heals", "restarts"]) {
   }
 }
 
-for (const takesEpoch of [false, true]) {
-  const claim = takesEpoch ? "a new epoch" : "its old epoch";
-  test(`a destination with ${claim} rejoins, and outbids its source's successor`, () => {
-    const { primary, replica, rest, servers, stage } = cluster(6);
-    const [source, successor] = [servers[1]!, servers[4]!];
-    (takesEpoch ? source : primary).ask("CLUSTER", "BUMPEPOCH");
-    stage.time.run(500);
-    const end = move(KEY, source, primary);
-    stage.time.run(50);
-    const sideOf = (one: unknown) => [primary, replica].includes(one as never);
-    const isServer = (one: unknown) => servers.includes(one as never);
-    const heal = stage.cut((a, b) => isServer(a) && isServer(b) && sideOf(a) !== sideOf(b));
-    end(primary);
-    assert.equal(primary.ask("SET", KEY, "new"), "OK");
-    assert.equal(successor.ask("CLUSTER", "FAILOVER"), "OK");
-    stage.time.run(1.3 * TIMEOUT_MS);
-    assert.equal(successor.replication("role"), "master");
-    heal();
-    stage.time.run(4 * TIMEOUT_MS);
-    assert.equal(primary.ask("GET", KEY), "new");
-    rest();
-  });
+/** The destination and its replica are cut off as the import ends, and the source fails over. */
+function replacedSource({ takesEpoch = true, isKilled = false }) {
+  const shard = cluster(6);
+  const { servers, stage } = shard;
+  const [destination, source, successor] = [servers[1]!, servers[2]!, servers[5]!];
+  (takesEpoch ? source : destination).ask("CLUSTER", "BUMPEPOCH");
+  stage.time.run(500);
+  const end = move(OF_THIRD, source, destination);
+  stage.time.run(50);
+  const sideOf = (one: unknown) => [destination, servers[4]].includes(one as never);
+  const isServer = (one: unknown) => servers.includes(one as never);
+  const heal = stage.cut((a, b) => isServer(a) && isServer(b) && sideOf(a) !== sideOf(b));
+  end(destination);
+  assert.equal(destination.ask("SET", OF_THIRD, "imported"), "OK");
+  if (isKilled) destination.kill();
+  assert.equal(successor.ask("CLUSTER", "FAILOVER"), "OK");
+  stage.until(() => (successor.replication("role") === "master" ? null : "no failover"));
+  return {
+    destination,
+    successor,
+    closeSlot: () =>
+      assert.equal(successor.ask("CLUSTER", "SETSLOT", slotOf(OF_THIRD), "STABLE"), "OK"),
+    returnAfter(ms: number): void {
+      stage.time.run(ms);
+      heal();
+      if (isKilled) destination.start();
+      stage.time.run(4 * TIMEOUT_MS);
+      shard.rest();
+    },
+  };
 }
 
-for (const way of ["heals", "restarts"]) {
-  test(`a destination that ${way} keeps a slot that its source's successor still migrates`, () => {
-    const { rest, servers, stage } = cluster(6);
-    const [destination, source, successor] = [servers[1]!, servers[2]!, servers[5]!];
-    assert(idOf(destination) < idOf(successor), "the destination would lose a tie");
-    const key = "{a}";
-    source.ask("CLUSTER", "BUMPEPOCH");
-    stage.time.run(500);
-    const end = move(key, source, destination);
-    stage.time.run(50);
-    const sideOf = (one: unknown) => [destination, servers[4]].includes(one as never);
-    const isServer = (one: unknown) => servers.includes(one as never);
-    const heal = stage.cut((a, b) => isServer(a) && isServer(b) && sideOf(a) !== sideOf(b));
-    end(destination);
-    if (way === "restarts") destination.kill();
-    assert.equal(successor.ask("CLUSTER", "FAILOVER"), "OK");
-    stage.time.run(way === "restarts" ? 1000 : 3 * TIMEOUT_MS);
-    heal();
-    if (way === "restarts") destination.start();
-    stage.time.run(4 * TIMEOUT_MS);
-    assert.equal(destination.ask("GET", key), "old");
-    rest();
+for (const takesEpoch of [false, true]) {
+  const claim = takesEpoch ? "a new epoch" : "its old epoch";
+  test(`a destination with ${claim} rejoins, and outbids a successor that knows no move`, () => {
+    const { closeSlot, destination, returnAfter } = replacedSource({ takesEpoch });
+    // A replica that runs Redis does not inherit open slots.
+    closeSlot();
+    returnAfter(1.2 * TIMEOUT_MS);
+    assert.equal(destination.ask("GET", OF_THIRD), "imported");
   });
+
+  for (const isKilled of [false, true]) {
+    const name = `a destination with ${claim} that ${isKilled ? "restarts" : "heals late"}`;
+    const awayMs = isKilled ? 1000 : 3 * TIMEOUT_MS;
+
+    test(`${name} keeps a slot that its source's successor still migrates`, () => {
+      const { destination, returnAfter } = replacedSource({ takesEpoch, isKilled });
+      returnAfter(awayMs);
+      assert.equal(destination.ask("GET", OF_THIRD), "imported");
+    });
+
+    test(`${name} yields to a successor that has kept the slot`, () => {
+      const { closeSlot, returnAfter, successor } = replacedSource({ takesEpoch, isKilled });
+      closeSlot();
+      assert.equal(successor.ask("SET", OF_THIRD, "kept"), "OK");
+      returnAfter(awayMs);
+      assert.equal(successor.ask("GET", OF_THIRD), "kept");
+    });
+  }
 }
+
+test("nodes.conf has an import until its source has released the slot", () => {
+  const { cutOff, primary, servers, stage } = shardWith();
+  const source = servers[1]!;
+  const file = () => String(primary.disk.files.get("/data/nodes.conf")!.bytes);
+  const end = move(KEY, source, primary);
+  const heal = cutOff(source);
+  end(primary);
+  stage.time.run(1000);
+  assert.match(file(), RegExp(` importedFrom:${idOf(source)} ${slotOf(KEY)}\\b`));
+  heal();
+  stage.time.run(2 * TIMEOUT_MS);
+  assert.doesNotMatch(file(), /importedFrom/);
+});

@@ -210,7 +210,7 @@ export class Claims {
       slots.assign(slot, node);
       this.#view.changed();
     }
-    if (kept.length > 0 && this.#mayBeReplaced) imports.postpone(kept);
+    if (kept.length > 0 && this.#mayBeReplaced) imports.postpone(node, kept);
     const defends = kept.length > 0 && this.#mayTakeEpoch && imports.outbids(node, kept);
     if ((isOutbid && this.#sync?.isServing) || defends) {
       this.#view.currentEpoch = Math.max(this.#view.currentEpoch, configEpoch);

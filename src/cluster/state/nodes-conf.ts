@@ -8,7 +8,7 @@
  *   vars currentEpoch <n> lastVoteEpoch <n> [releasedFrom <slot> releasedTo <slot>]...
  *     [finalOffset <n>] [sync:<entry of a shard, see sync/record.ts> 1]...
  *     [openVote:<id of the primary>:<id of the candidate> <epoch>]...
- *     [expendableFrom <slot> expendableTo <slot>]...
+ *     [expendableFrom <slot> expendableTo <slot>]... [importedFrom:<id of the source> <slot>]...
  *     [finalRank:<id of the primary>:<epoch>:<ms>:<history> <offset>
  *       [lastWrite:<id>:<epoch>:<ms>:<history> <offset>] [latestStop:<id> 1]]...
  *     [volatile:<id of the primary> 1]... [staleFiles 1]
@@ -58,6 +58,7 @@ const FLAG_NAMES: readonly (readonly [name: string, flag: number])[] = [
 ];
 const SYNC_VAR = "sync:";
 const OPEN_VOTE_VAR = /^openvote:(\w+):(\w+)$/;
+const IMPORTED_VAR = /^importedfrom:(\w+)$/;
 const STOP_VAR = /^(finalrank|lastwrite|lateststop|volatile):(\w+)(?::(\d+):(\d+):(\d+))?$/;
 const NO_FLAGS = "noflags";
 const OPEN_SLOT = /^\[(\d+)-([<>])-([a-z0-9]{40})\]$/;
@@ -91,7 +92,7 @@ export type SavedCluster = {
   currentEpoch: number;
   lastVoteEpoch: number;
   released: number[];
-  /** Imports that have ended in the log, so that their sources may not have heard of it. */
+  /** Imports whose sources may not have heard of their end: see `imports.ts`. */
   imported?: (readonly [slot: number, id: string])[];
   expendable?: SlotRange[];
   /** See `DataRank.finalOffset`. */
@@ -129,6 +130,7 @@ export function formatNodesConf(view: View): string {
   for (const node of view.nodes.all) text += stopVars(view, node);
   for (const [first, last] of view.myself.isReplica ? view.expendable : [])
     text += ` expendableFrom ${first} expendableTo ${last}`;
+  for (const [slot, { id }] of view.imports.saved) text += ` importedFrom:${id} ${slot}`;
   // A node that has got slots or a primary since then may have new keys.
   if (view.hasStaleFiles && view.myself.isPrimary && view.myself.slotCount === 0)
     text += " staleFiles 1";
@@ -296,6 +298,8 @@ function readVars(fields: readonly string[], saved: SavedCluster): string | null
     if (name === "releasedto") while (from <= value && from < SLOTS) saved.released.push(from++);
     const vote = OPEN_VOTE_VAR.exec(name);
     if (vote !== null) saved.openVotes = [...(saved.openVotes ?? []), [vote[1]!, vote[2]!, value]];
+    const source = IMPORTED_VAR.exec(name);
+    if (source !== null) (saved.imported ??= []).push([value, source[1]!]);
     parseStopVar(saved, name, value);
     if (!name.startsWith(SYNC_VAR)) continue;
     const entry = parseEntry(name.slice(SYNC_VAR.length));

@@ -49,7 +49,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
   for (const [slot, id] of saved.imported ?? []) {
     const from = view.nodes.find(id);
-    if (from !== null) view.imports.ended(slot, from, "before the restart");
+    if (from !== null) view.imports.restore(slot, from);
   }
   view.hasStaleFiles = saved.hasStaleFiles === true;
   view.expendable = saved.expendable ?? [];
