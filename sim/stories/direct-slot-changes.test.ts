@@ -143,9 +143,10 @@ test("a replica inherits the slot that its primary has opened just before it die
 });
 
 for (const isRestarted of [false, true]) {
-  test(`a source that has not heard of a claim does not win the slot back: ${isRestarted}`, (t) => {
+  test(`a source that has not heard of a claim costs the slot no key: ${isRestarted}`, (t) => {
     const { first, rest, restart, second, stage, steps } = cluster("stale");
-    expectMark(t, "a destination outbids its unaware source");
+    if (isRestarted) expectMark(t, "a late destination opens its import again");
+    else expectMark(t, "a destination outbids its unaware source");
     for (const step of steps(KEYS[0]!, first, second)) step();
     rest();
     for (const step of steps(KEYS[1]!, first, second).slice(0, 4)) step();
@@ -153,6 +154,7 @@ for (const isRestarted of [false, true]) {
     assert.match(String(first.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
     if (isRestarted) restart(second, "kill");
     stage.time.run(1000);
+    if (isRestarted) for (const step of steps(KEYS[1]!, first, second).slice(3)) step();
     rest();
     assert.equal(second.ask("GET", KEYS[1]!), KEYS[1]);
   });

@@ -1,4 +1,4 @@
-/** A source gives its last slot away, becomes a replica of the destination, and then replaces it. */
+/** A source gives its last slot away, follows the destination, and then replaces it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";

@@ -4,11 +4,12 @@ import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { writersOf } from "../nodes/checks.ts";
 import { PORT, type SimServer } from "../nodes/server.ts";
+import type { Stage } from "../nodes/stage.ts";
 import { expectMark } from "./expect-mark.ts";
-import { cluster, TIMEOUT_MS } from "./shard.ts";
+import { cluster, type Shard, TIMEOUT_MS } from "./shard.ts";
 
 /** In slots of the second primary. */
-const [EARLIER, KEY] = Array.from({ length: 20 }, (_, n) => `k${n}`).filter(
+const [EARLIER, KEY] = Array.from({ length: 20 }, (_, n) => `{k${n}}`).filter(
   (key) => slotOf(key) > 6000 && slotOf(key) < 10_000,
 ) as [string, string];
 const OF_THIRD = "{a}";
@@ -27,6 +28,29 @@ function move(key: string, from: SimServer, to: SimServer): (node: SimServer) =>
   return (node) => set(node, "NODE", id);
 }
 
+/** The move is open again: a client that follows ASK finds the value, and the move can end. */
+function finishReopened(
+  { rest, stage }: Pick<Shard, "rest" | "stage">,
+  [key, value]: readonly [string, string],
+  from: SimServer,
+  to: SimServer,
+): void {
+  assert.equal(from.ask("GET", key), `-ASK ${slotOf(key)} ${to.host}:${PORT}`);
+  assert.equal(asking(stage, to, "GET", key), value);
+  for (const node of [to, from])
+    assert.equal(node.ask("CLUSTER", "SETSLOT", slotOf(key), "NODE", idOf(to)), "OK");
+  rest();
+  assert.equal(to.ask("GET", key), value);
+}
+
+/** As a client that follows ASK to this node does. */
+function asking(stage: Stage, node: SimServer, ...words: string[]): unknown {
+  const line = node.open(0);
+  line.send([["ASKING"], words]);
+  stage.time.run(100);
+  return line.values.at(-1);
+}
+
 function shardWith(directives = {}) {
   const shard = cluster(4, directives);
   const { servers, stage } = shard;
@@ -38,13 +62,6 @@ function shardWith(directives = {}) {
         const far = from === node ? to : to === node ? from : node;
         return far !== node && isServer(far) && others.includes(far as never);
       }),
-    /** As a client that follows ASK to this node does. */
-    asking(node: SimServer, ...words: string[]): unknown {
-      const line = node.open(0);
-      line.send([["ASKING"], words]);
-      stage.time.run(100);
-      return line.values.at(-1);
-    },
   };
 }
 
@@ -54,7 +71,7 @@ const EPOCHS = ["the destination", "nobody", "the source", "both"] as const;
 for (const way of WAYS) {
   for (const epoch of EPOCHS) {
     test(`a successor keeps its writes if ${epoch} took an epoch, and the old primary ${way}`, (t) => {
-      const { asking, cutOff, primary, replica, rest, servers, stage } = shardWith();
+      const { cutOff, primary, replica, rest, servers, stage } = shardWith();
       const [source, third] = [servers[1]!, servers[2]!];
       if (epoch === "nobody" || epoch === "the source") {
         const end = move(EARLIER, source, primary);
@@ -68,7 +85,7 @@ for (const way of WAYS) {
       if (way === "resumes") primary.pause();
       if (way === "restarts") primary.kill();
       stage.until(() => (replica.ask("SET", "{b}", "new") === "OK" ? null : "no failover"));
-      assert.equal(asking(replica, "SET", KEY, "new"), "OK");
+      assert.equal(asking(stage, replica, "SET", KEY, "new"), "OK");
       const hasSourceEpoch = epoch === "the source" || epoch === "both";
       if (hasSourceEpoch) assert.match(String(source.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
       else expectMark(t, "a successor takes the slot that its primary claimed unheard");
@@ -95,7 +112,7 @@ for (const way of WAYS) {
 
 for (const way of ["heals", "restarts"]) {
   for (const isAborted of [false, true]) {
-    const outcome = isAborted ? "yields to a source that has kept the slot" : "keeps the slot";
+    const outcome = isAborted ? "yields to a source that has kept the slot" : "keeps the keys";
     test(`a destination without a replica that ${way} ${outcome}`, () => {
       const shard = shardWith({ "cluster-require-full-coverage": "no" });
       const { cutOff, rest, servers, stage } = shard;
@@ -114,9 +131,9 @@ for (const way of ["heals", "restarts"]) {
       heal();
       if (way === "restarts") destination.start();
       stage.time.run(2 * TIMEOUT_MS);
-      rest();
-      const owner = isAborted ? source : destination;
-      assert.equal(owner.ask("GET", KEY), isAborted ? "new" : "old");
+      if (!isAborted) return finishReopened(shard, [KEY, "old"], source, destination);
+      assert.deepEqual(writersOf(servers, KEY).map(idOf), [idOf(source)]);
+      assert.equal(source.ask("GET", KEY), "new");
     });
   }
 }
@@ -139,49 +156,78 @@ function replacedSource({ takesEpoch = true, isKilled = false }) {
   assert.equal(successor.ask("CLUSTER", "FAILOVER"), "OK");
   stage.until(() => (successor.replication("role") === "master" ? null : "no failover"));
   return {
+    ...shard,
     destination,
     successor,
-    closeSlot: () =>
-      assert.equal(successor.ask("CLUSTER", "SETSLOT", slotOf(OF_THIRD), "STABLE"), "OK"),
     returnAfter(ms: number): void {
       stage.time.run(ms);
       heal();
       if (isKilled) destination.start();
       stage.time.run(4 * TIMEOUT_MS);
-      shard.rest();
     },
   };
 }
 
+const RETURNS = [
+  { way: "rejoins", awayMs: 1.2 * TIMEOUT_MS, isKilled: false },
+  { way: "heals late", awayMs: 3 * TIMEOUT_MS, isKilled: false },
+  { way: "restarts", awayMs: 1000, isKilled: true },
+];
+
 for (const takesEpoch of [false, true]) {
-  const claim = takesEpoch ? "a new epoch" : "its old epoch";
-  test(`a destination with ${claim} rejoins, and outbids a successor that knows no move`, () => {
-    const { closeSlot, destination, returnAfter } = replacedSource({ takesEpoch });
-    // A replica that runs Redis does not inherit open slots.
-    closeSlot();
-    returnAfter(1.2 * TIMEOUT_MS);
-    assert.equal(destination.ask("GET", OF_THIRD), "imported");
-  });
+  for (const { awayMs, isKilled, way } of RETURNS) {
+    const name = `a destination with ${takesEpoch ? "a new" : "its old"} epoch that ${way}`;
 
-  for (const isKilled of [false, true]) {
-    const name = `a destination with ${claim} that ${isKilled ? "restarts" : "heals late"}`;
-    const awayMs = isKilled ? 1000 : 3 * TIMEOUT_MS;
-
-    test(`${name} keeps a slot that its source's successor still migrates`, () => {
-      const { destination, returnAfter } = replacedSource({ takesEpoch, isKilled });
-      returnAfter(awayMs);
-      assert.equal(destination.ask("GET", OF_THIRD), "imported");
+    test(`${name} keeps the keys that its source's successor still migrates`, (t) => {
+      const shard = replacedSource({ takesEpoch, isKilled });
+      expectMark(t, "a late destination opens its import again");
+      shard.returnAfter(awayMs);
+      finishReopened(shard, [OF_THIRD, "imported"], shard.successor, shard.destination);
     });
 
-    test(`${name} yields to a successor that has kept the slot`, () => {
-      const { closeSlot, returnAfter, successor } = replacedSource({ takesEpoch, isKilled });
-      closeSlot();
+    test(`${name} yields to a successor that has kept the slot, and drops no key`, () => {
+      const shard = replacedSource({ takesEpoch, isKilled });
+      const { destination, servers, stage, successor } = shard;
+      assert.equal(successor.ask("CLUSTER", "SETSLOT", slotOf(OF_THIRD), "STABLE"), "OK");
       assert.equal(successor.ask("SET", OF_THIRD, "kept"), "OK");
-      returnAfter(awayMs);
+      shard.returnAfter(awayMs);
+      assert.deepEqual(writersOf(servers, OF_THIRD).map(idOf), [idOf(successor)]);
       assert.equal(successor.ask("GET", OF_THIRD), "kept");
+      assert.equal(asking(stage, destination, "GET", OF_THIRD), "imported");
     });
   }
 }
+
+test("the replica of a late destination keeps the keys too, and goes on with the move", () => {
+  const shard = replacedSource({});
+  const { destination, servers, stage, successor } = shard;
+  shard.returnAfter(3 * TIMEOUT_MS);
+  destination.kill();
+  stage.time.run(3 * TIMEOUT_MS);
+  destination.start();
+  stage.time.run(TIMEOUT_MS);
+  finishReopened(shard, [OF_THIRD, "imported"], successor, servers[4]!);
+});
+
+test("a late destination whose only slot is the imported one stays a primary", () => {
+  const shard = shardWith({ "cluster-require-full-coverage": "no" });
+  const { cutOff, replica: destination, servers, stage } = shard;
+  const source = servers[1]!;
+  assert.equal(destination.ask("CLUSTER", "RESET"), "OK");
+  for (const node of servers.slice(0, 3)) destination.ask("CLUSTER", "MEET", node.host, PORT);
+  stage.time.run(TIMEOUT_MS);
+  const end = move(KEY, source, destination);
+  const heal = cutOff(destination);
+  end(destination);
+  stage.time.run(TIMEOUT_MS / 2);
+  for (const node of [servers[2]!, servers[0]!, source]) {
+    assert.match(String(node.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
+    stage.time.run(100);
+  }
+  heal();
+  stage.time.run(2 * TIMEOUT_MS);
+  finishReopened(shard, [KEY, "old"], source, destination);
+});
 
 test("nodes.conf has an import until its source has released the slot", () => {
   const { cutOff, primary, servers, stage } = shardWith();
@@ -195,4 +241,15 @@ test("nodes.conf has an import until its source has released the slot", () => {
   heal();
   stage.time.run(2 * TIMEOUT_MS);
   assert.doesNotMatch(file(), /importedFrom/);
+});
+
+test("nodes.conf has no import from a node that is forgotten", () => {
+  const { primary, servers, stage } = shardWith();
+  const source = servers[1]!;
+  const [end, id] = [move(KEY, source, primary), idOf(source)];
+  source.kill();
+  end(primary);
+  assert.equal(primary.ask("CLUSTER", "FORGET", id), "OK");
+  stage.time.run(1000);
+  assert.doesNotMatch(String(primary.disk.files.get("/data/nodes.conf")!.bytes), /importedFrom/);
 });

@@ -7,7 +7,7 @@ import { discord, found } from "../worlds/cluster.ts";
 
 export const TIMEOUT_MS = 5000;
 
-type Shard = {
+export type Shard = {
   readonly stage: Stage;
   readonly servers: readonly SimServer[];
   readonly primary: SimServer;

@@ -84,6 +84,7 @@ test("a destination whose source is down acknowledges no write that it will drop
   const isTaken = destination.ask("SET", KEY, "later") === "OK";
   source.start();
   stage.time.run(3 * TIMEOUT_MS);
+  set(destination, "STABLE");
   rest();
   assert.equal(source.ask("GET", KEY), isTaken ? "later" : "kept");
 });
@@ -132,6 +133,7 @@ test("a source's successor acknowledges no write that a rejoining destination wi
   stage.time.run(3000);
   const isTaken = successor.ask("SET", KEY, "later") === "OK";
   stage.time.run(4 * TIMEOUT_MS);
+  set(destination, "STABLE");
   rest();
   assert.equal(writersOf(servers, KEY)[0]!.ask("GET", KEY), isTaken ? "later" : "old");
 });
@@ -167,6 +169,7 @@ test("a source keeps its writes if the move is called off within the node timeou
   assert.equal(source.ask("SET", KEY, "kept"), "OK");
   heal();
   stage.time.run(2 * TIMEOUT_MS);
+  set(destination, "STABLE");
   rest();
   assert.equal(source.ask("GET", KEY), "kept");
 });

@@ -70,11 +70,10 @@ export class Claims {
   }
 
   /** Handles an UPDATE, in which one node reports another's claim. */
-  update(sender: ClusterNode, body: Body & { kind: "update" }): void {
+  update(body: Body & { kind: "update" }): void {
     const view = this.#view;
     const node = view.nodes.find(body.id);
     if (node === null || node.configEpoch > body.configEpoch) return;
-    if (node === sender) view.imports.objected(sender);
     if (node.configEpoch === body.configEpoch && !this.#isNews(node, body.slots)) return;
     if (node === view.myself) {
       // This node's file had an older epoch than others know, so they would reject its claim.
@@ -190,6 +189,7 @@ export class Claims {
     const mine = myself.speaksFor;
     const lost: number[] = [];
     const kept: number[] = [];
+    const reopened: number[] = [];
     const wanted = slotsBeyond(claimed, node.slots);
     const count = wanted.length + slots.noteClaims(node, claimed);
     let isOutbid = false;
@@ -201,26 +201,29 @@ export class Claims {
         isOutbid = true;
         continue;
       }
-      if (owner === myself && imports.isUnawareOf(node, slot)) {
+      const answer = owner === myself ? imports.answer(node, slot) : "yield";
+      if (answer === "outbid" && !this.#mayBeReplaced) {
         kept.push(slot);
         continue;
       }
-      if (owner === mine) lost.push(slot);
+      if (owner === mine) (answer === "yield" ? lost : reopened).push(slot);
       if (owner === myself && !slots.migrating.has(slot)) isMove = false;
       slots.assign(slot, node);
       this.#view.changed();
     }
-    if (kept.length > 0 && this.#mayBeReplaced) imports.postpone(node, kept);
-    const defends = kept.length > 0 && this.#mayTakeEpoch && imports.outbids(node, kept);
+    imports.reopen(node, reopened);
+    const defends = kept.length > 0 && this.#mayTakeEpoch;
+    if (defends) imports.outbid(node, kept);
     if ((isOutbid && this.#sync?.isServing) || defends) {
       this.#view.currentEpoch = Math.max(this.#view.currentEpoch, configEpoch);
       this.#role.claim(true);
     }
-    if (lost.length === 0) return;
+    if (lost.length + reopened.length === 0) return;
     if (myself.isPrimary) this.#stopWrites(node, isMove);
     if (this.#hasOnlyGainedBeside(node)) slots.moveAll(myself, null);
     // A primary that has lost all its slots follows them, as do its replicas.
-    const mayMove = this.#view.settings.allowReplicaMigration || count === lost.length;
+    const { allowReplicaMigration } = this.#view.settings;
+    const mayMove = reopened.length === 0 && (allowReplicaMigration || count === lost.length);
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
     if (next !== null) this.#role.follow(next);
     else if (myself.isPrimary) {
@@ -313,8 +316,7 @@ export class Claims {
     const owners = new Set<ClusterNode>();
     for (const slot of slotsBeyond(header.slots, sender.slots)) {
       const owner = slots.ownerOf(slot);
-      // The sender has ended an import from here, and must not yield: see `imports.ts`.
-      if (owner === null || slots.migrating.get(slot) === sender) continue;
+      if (owner === null) continue;
       if (owner.configEpoch > header.configEpoch && !slots.isFree(slot)) owners.add(owner);
     }
     for (const owner of owners) this.#busSender.correct(sender, owner);

@@ -49,7 +49,8 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
   for (const [slot, id] of saved.imported ?? []) {
     const from = view.nodes.find(id);
-    if (from !== null) view.imports.restore(slot, from);
+    // It may have ended long ago.
+    if (from !== null) view.imports.ended(slot, from, Number.NEGATIVE_INFINITY);
   }
   view.hasStaleFiles = saved.hasStaleFiles === true;
   view.expendable = saved.expendable ?? [];
