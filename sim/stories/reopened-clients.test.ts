@@ -1,0 +1,41 @@
+/** Clients wait on a destination that gives its slot back to a source that has kept it. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { slotOf } from "../../src/testing/dataset.ts";
+import { PORT, type SimServer } from "../nodes/server.ts";
+import { cluster, TIMEOUT_MS } from "./shard.ts";
+
+/** In a slot of the third primary. */
+const KEY = "{a}";
+
+const idOf = (node: SimServer) => String(node.ask("CLUSTER", "MYID"));
+const set = (node: SimServer, ...words: string[]): void =>
+  assert.equal(node.askWithin(1000, ["CLUSTER", "SETSLOT", slotOf(KEY), ...words]), "OK");
+
+for (const [words, last] of [
+  [["BLPOP", KEY, "0"], /MOVED/],
+  [["SSUBSCRIBE", KEY], /sunsubscribe/],
+] as const) {
+  test(`a destination that gives its slot up ends a client's ${words[0]}`, () => {
+    const { servers, stage } = cluster(4);
+    const [destination, source] = [servers[1]!, servers[2]!];
+    destination.ask("CLUSTER", "BUMPEPOCH");
+    stage.time.run(500);
+    set(destination, "IMPORTING", idOf(source));
+    set(source, "MIGRATING", idOf(destination));
+    const isServer = (one: unknown) => servers.includes(one as never);
+    const heal = stage.cut(
+      (a, b) => isServer(a) && isServer(b) && (a === destination) !== (b === destination),
+    );
+    set(destination, "NODE", idOf(destination));
+    const client = destination.open(0);
+    client.send([[...words]]);
+    stage.time.run(TIMEOUT_MS / 5);
+    set(source, "STABLE");
+    assert.match(String(source.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
+    heal();
+    stage.time.run(4 * TIMEOUT_MS);
+    assert.equal(destination.ask("GET", KEY), `-MOVED ${slotOf(KEY)} ${source.host}:${PORT}`);
+    assert.match(String(client.values.at(-1)), last);
+  });
+}
