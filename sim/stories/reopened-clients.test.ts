@@ -39,3 +39,16 @@ for (const [words, last] of [
     assert.match(String(client.values.at(-1)), last);
   });
 }
+
+test("a client that has sent ASKING goes on waiting in an importing slot", () => {
+  const { servers, stage } = cluster(4);
+  const [destination, source] = [servers[1]!, servers[2]!];
+  set(destination, "IMPORTING", idOf(source));
+  set(source, "MIGRATING", idOf(destination));
+  const client = destination.open(0);
+  client.send([["ASKING"], ["BLPOP", KEY, "0"]]);
+  stage.time.run(TIMEOUT_MS);
+  destination.open(0).send([["ASKING"], ["RPUSH", KEY, "job"]]);
+  stage.time.run(100);
+  assert.deepEqual(client.values, ["OK", [KEY, "job"]]);
+});

@@ -124,7 +124,7 @@ function join(
   }
   const needsKeys = isReady(db, 0);
   const { dueMs } = wait;
-  const routing = ROUTE_ASKING | (isWrite ? ROUTE_WRITES : 0);
+  const routing = (session.isAsking ? ROUTE_ASKING : 0) | (isWrite ? ROUTE_WRITES : 0);
   const words: string[] = [];
   for (let i = 0; i < args.count; i++) words.push(args.text(i));
   session.block({
