@@ -223,12 +223,14 @@ export class Claims {
     if (this.#hasOnlyGainedBeside(node)) slots.moveAll(myself, null);
     // A primary that has lost all its slots follows them, as do its replicas.
     const { allowReplicaMigration } = this.#view.settings;
-    const mayMove = reopened.length === 0 && (allowReplicaMigration || count === lost.length);
+    // One that loses other slots too has been replaced, and its reopened keys are outdated.
+    const mayMove = lost.length > 0 && (allowReplicaMigration || count === lost.length);
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
     if (next !== null) this.#role.follow(next);
     else if (myself.isPrimary) {
       this.#moveNotices.lost(lost, node);
       this.#view.host.drop(lost);
+      if (isMove) this.#role.confirmRelease([node]);
     }
   }
 

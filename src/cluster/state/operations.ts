@@ -139,21 +139,25 @@ export class Operations {
     if (this.#assign(slot, node)) this.#claimImported();
     else if (wasOwn && myself.slotCount === 0 && settings.allowReplicaMigration)
       this.#role.follow(node);
+    else if (wasOwn && node !== myself) this.#role.confirmRelease([node]);
     return null;
   }
 
   /** The SETSLOT commands that serving threads have checked and run. */
   adopt(changes: readonly SlotChange[]): void {
-    const { nodes, slots } = this.#view;
+    const { myself, nodes, slots } = this.#view;
+    const destinations = new Set<ClusterNode>();
     let hasImported = false;
     for (const { id, slot, verb } of changes) {
       const node = nodes.find(id)!;
+      if (verb === "node" && node !== myself && myself.hasSlot(slot)) destinations.add(node);
       if (verb === "migrating") slots.setMigrating(slot, node);
       else if (verb === "importing") slots.setImporting(slot, node);
       else if (this.#assign(slot, node)) hasImported = true;
     }
     this.#view.changed();
     if (hasImported) this.#claimImported();
+    this.#role.confirmRelease([...destinations]);
   }
 
   /** True if that ends an import. */

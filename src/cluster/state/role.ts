@@ -97,6 +97,11 @@ export class Role {
     });
   }
 
+  /** Lets destinations know that this node has given up their slots: see `imports.ts`. */
+  confirmRelease(destinations: readonly ClusterNode[]): void {
+    if (destinations.length > 0) this.#announce(destinations);
+  }
+
   /** Takes an epoch beyond that of any elected replica. None had a majority at `sinceMs`. */
   outbidReplicas(sinceMs: number): void {
     assert(this.#view.myself.isVoter, "a node without slots outbids replicas");
