@@ -34,7 +34,7 @@ for (const [tool, words, source] of INSTALLS) {
     const run = async (program: string, ...rest: string[]): Promise<string> => {
       const ran = await runProgram(program, rest, { environment, folder, limitMs: 600_000 });
       assert.equal(ran.code, 0, `${program} ${rest.join(" ")}: ${ran.stdout}${ran.stderr}`);
-      return ran.stdout;
+      return Buffer.from(ran.stdout, "latin1").toString();
     };
     const withTool = (...rest: string[]) => run("npx", "--yes", "--package", tool, "--", ...rest);
     // Yarn has a registry of its own, and the machine may reach only npm's.
