@@ -1,26 +1,12 @@
 /** A source gives its last slot away, follows the destination, and then replaces it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { slotOf } from "../../src/testing/dataset.ts";
 import { unlinked } from "../nodes/checks.ts";
-import { PORT, type SimServer } from "../nodes/server.ts";
+import { PORT } from "../nodes/server.ts";
+import { moveSlot } from "./key-moves.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 const KEY = "{b}";
-
-const idOf = (node: SimServer) => String(node.ask("CLUSTER", "MYID"));
-
-/** The steps of redis-cli. */
-function move(from: SimServer, to: SimServer): void {
-  const set = (node: SimServer, verb: string, named: SimServer) =>
-    node.askWithin(1000, ["CLUSTER", "SETSLOT", slotOf(KEY), verb, idOf(named)]);
-  assert.equal(set(to, "IMPORTING", from), "OK");
-  assert.equal(set(from, "MIGRATING", to), "OK");
-  assert.equal(from.ask("MIGRATE", to.host, PORT, KEY, 0, 5000), "OK");
-  assert.equal(set(to, "NODE", to), "OK");
-  // It refuses if it has heard the claim, and is a replica already.
-  set(from, "NODE", to);
-}
 
 for (const mode of [[], ["FORCE"], ["TAKEOVER"]]) {
   for (const waitMs of [0, 10 * TIMEOUT_MS]) {
@@ -30,9 +16,9 @@ for (const mode of [[], ["FORCE"], ["TAKEOVER"]]) {
       assert.equal(source.ask("CLUSTER", "RESET"), "OK");
       for (const node of servers.slice(0, 3)) source.ask("CLUSTER", "MEET", node.host, PORT);
       stage.time.run(TIMEOUT_MS);
-      move(primary, source);
+      moveSlot(KEY, primary, source);
       stage.time.run(TIMEOUT_MS);
-      move(source, primary);
+      moveSlot(KEY, source, primary);
       stage.until(() => (source.replication("role") === "slave" ? unlinked(servers) : "a primary"));
       stage.time.run(waitMs);
 

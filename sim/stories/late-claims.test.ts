@@ -6,26 +6,18 @@ import { writersOf } from "../nodes/checks.ts";
 import { PORT, type SimServer } from "../nodes/server.ts";
 import type { Stage } from "../nodes/stage.ts";
 import { expectMark } from "./expect-mark.ts";
+import { idOf, KEYS_OF_SECOND, migrate, setSlot } from "./key-moves.ts";
 import { cluster, type Shard, TIMEOUT_MS } from "./shard.ts";
 
-/** In slots of the second primary. */
-const [EARLIER, KEY] = Array.from({ length: 20 }, (_, n) => `{k${n}}`).filter(
-  (key) => slotOf(key) > 6000 && slotOf(key) < 10_000,
-) as [string, string];
+const [EARLIER, KEY] = KEYS_OF_SECOND;
 const OF_THIRD = "{a}";
-
-const idOf = (node: SimServer) => String(node.ask("CLUSTER", "MYID"));
 
 /** Moves a key's slot up to its last step, which the result takes on a node. */
 function move(key: string, from: SimServer, to: SimServer): (node: SimServer) => void {
-  const set = (node: SimServer, verb: string, id: string): void =>
-    assert.equal(node.askWithin(1000, ["CLUSTER", "SETSLOT", slotOf(key), verb, id]), "OK");
   const id = idOf(to);
   assert.equal(from.ask("SET", key, "old"), "OK");
-  set(to, "IMPORTING", idOf(from));
-  set(from, "MIGRATING", id);
-  assert.equal(from.ask("MIGRATE", to.host, PORT, key, 0, 5000), "OK");
-  return (node) => set(node, "NODE", id);
+  migrate(key, from, to);
+  return (node) => setSlot(node, key, "NODE", id);
 }
 
 /** The move is open again: a client that follows ASK finds the value, and the move can end. */

@@ -2,15 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
-import { PORT, type SimServer } from "../nodes/server.ts";
+import { PORT } from "../nodes/server.ts";
+import { idOf, setSlot } from "./key-moves.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 /** In a slot of the third primary. */
 const KEY = "{a}";
-
-const idOf = (node: SimServer) => String(node.ask("CLUSTER", "MYID"));
-const set = (node: SimServer, ...words: string[]): void =>
-  assert.equal(node.askWithin(1000, ["CLUSTER", "SETSLOT", slotOf(KEY), ...words]), "OK");
 
 for (const [words, last] of [
   [["BLPOP", KEY, "0"], /MOVED/],
@@ -21,17 +18,17 @@ for (const [words, last] of [
     const [destination, source] = [servers[1]!, servers[2]!];
     destination.ask("CLUSTER", "BUMPEPOCH");
     stage.time.run(500);
-    set(destination, "IMPORTING", idOf(source));
-    set(source, "MIGRATING", idOf(destination));
+    setSlot(destination, KEY, "IMPORTING", idOf(source));
+    setSlot(source, KEY, "MIGRATING", idOf(destination));
     const isServer = (one: unknown) => servers.includes(one as never);
     const heal = stage.cut(
       (a, b) => isServer(a) && isServer(b) && (a === destination) !== (b === destination),
     );
-    set(destination, "NODE", idOf(destination));
+    setSlot(destination, KEY, "NODE", idOf(destination));
     const client = destination.open(0);
     client.send([[...words]]);
     stage.time.run(TIMEOUT_MS / 5);
-    set(source, "STABLE");
+    setSlot(source, KEY, "STABLE");
     assert.match(String(source.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
     heal();
     stage.time.run(4 * TIMEOUT_MS);
@@ -43,8 +40,8 @@ for (const [words, last] of [
 test("a client that has sent ASKING goes on waiting in an importing slot", () => {
   const { servers, stage } = cluster(4);
   const [destination, source] = [servers[1]!, servers[2]!];
-  set(destination, "IMPORTING", idOf(source));
-  set(source, "MIGRATING", idOf(destination));
+  setSlot(destination, KEY, "IMPORTING", idOf(source));
+  setSlot(source, KEY, "MIGRATING", idOf(destination));
   const client = destination.open(0);
   client.send([["ASKING"], ["BLPOP", KEY, "0"]]);
   stage.time.run(TIMEOUT_MS);

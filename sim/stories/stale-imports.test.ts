@@ -1,18 +1,14 @@
 /** A destination returns with an import, and others have used the slot meanwhile. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { slotOf } from "../../src/testing/dataset.ts";
 import { writersOf } from "../nodes/checks.ts";
 import { PORT, type SimServer } from "../nodes/server.ts";
+import { idOf, setSlot } from "./key-moves.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 /** In a slot of the third primary. */
 const KEY = "{a}";
 const PARTIAL = { "cluster-require-full-coverage": "no" };
-
-const idOf = (node: SimServer) => String(node.ask("CLUSTER", "MYID"));
-const set = (node: SimServer, ...words: string[]): void =>
-  assert.equal(node.askWithin(1000, ["CLUSTER", "SETSLOT", slotOf(KEY), ...words]), "OK");
 
 /** The third primary has begun to move the key's slot to another, which has the newest epoch. */
 function moving(nodes: 4 | 6, to: number, directives = {}) {
@@ -23,8 +19,8 @@ function moving(nodes: 4 | 6, to: number, directives = {}) {
   destination.ask("CLUSTER", "BUMPEPOCH");
   stage.time.run(500);
   assert.equal(source.ask("SET", KEY, "old"), "OK");
-  set(destination, "IMPORTING", idOf(source));
-  set(source, "MIGRATING", id);
+  setSlot(destination, KEY, "IMPORTING", idOf(source));
+  setSlot(source, KEY, "MIGRATING", id);
   stage.time.run(50);
   return {
     ...shard,
@@ -34,7 +30,7 @@ function moving(nodes: 4 | 6, to: number, directives = {}) {
       assert.equal(source.ask("MIGRATE", destination.host, PORT, KEY, 0, 5000), "OK");
       stage.time.run(50);
     },
-    end: () => set(destination, "NODE", id),
+    end: () => setSlot(destination, KEY, "NODE", id),
     cut: (side: SimServer[], others = servers) =>
       stage.cut((a, b) =>
         [
@@ -59,8 +55,8 @@ function calledOff(to: number) {
   shard.end();
   destination.kill();
   stage.time.run(4 * TIMEOUT_MS);
-  set(source, "STABLE");
-  if (to === 0) set(shard.replica, "STABLE");
+  setSlot(source, KEY, "STABLE");
+  if (to === 0) setSlot(shard.replica, KEY, "STABLE");
   source.ask("CLUSTER", "BUMPEPOCH");
   assert.equal(source.ask("SET", KEY, "kept"), "OK");
   stage.time.run(TIMEOUT_MS);
@@ -84,7 +80,7 @@ test("a destination whose source is down acknowledges no write that it will drop
   const isTaken = destination.ask("SET", KEY, "later") === "OK";
   source.start();
   stage.time.run(3 * TIMEOUT_MS);
-  set(destination, "STABLE");
+  setSlot(destination, KEY, "STABLE");
   rest();
   assert.equal(source.ask("GET", KEY), isTaken ? "later" : "kept");
 });
@@ -127,13 +123,13 @@ test("a source's successor acknowledges no write that a rejoining destination wi
   assert.equal(successor.ask("CLUSTER", "FAILOVER"), "OK");
   stage.until(() => (successor.replication("role") === "master" ? null : "no failover"));
   // A replica that runs Redis does not inherit open slots.
-  set(successor, "STABLE");
+  setSlot(successor, KEY, "STABLE");
   stage.time.run(1.2 * TIMEOUT_MS);
   heal();
   stage.time.run(3000);
   const isTaken = successor.ask("SET", KEY, "later") === "OK";
   stage.time.run(4 * TIMEOUT_MS);
-  set(destination, "STABLE");
+  setSlot(destination, KEY, "STABLE");
   rest();
   assert.equal(writersOf(servers, KEY)[0]!.ask("GET", KEY), isTaken ? "later" : "old");
 });
@@ -142,14 +138,14 @@ test("a replaced destination does not serve a slot that has since moved back", (
   const { destination, end, migrate, replica, servers, source, stage } = moving(4, 0, PARTIAL);
   migrate();
   end();
-  set(source, "NODE", idOf(destination));
+  setSlot(source, KEY, "NODE", idOf(destination));
   stage.time.run(50);
   destination.kill();
   stage.until(() => (replica.ask("SET", KEY, "new") === "OK" ? null : "no failover"));
-  set(source, "IMPORTING", idOf(replica));
-  set(replica, "MIGRATING", idOf(source));
+  setSlot(source, KEY, "IMPORTING", idOf(replica));
+  setSlot(replica, KEY, "MIGRATING", idOf(source));
   assert.equal(replica.ask("MIGRATE", source.host, PORT, KEY, 0, 5000), "OK");
-  for (const node of [source, replica]) set(node, "NODE", idOf(source));
+  for (const node of [source, replica]) setSlot(node, KEY, "NODE", idOf(source));
   stage.time.run(10 * TIMEOUT_MS);
   source.kill();
   destination.start();
@@ -164,12 +160,12 @@ test("a source keeps its writes if the move is called off within the node timeou
   const heal = cut([destination]);
   end();
   stage.time.run(TIMEOUT_MS / 5);
-  set(source, "STABLE");
+  setSlot(source, KEY, "STABLE");
   assert.match(String(source.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
   assert.equal(source.ask("SET", KEY, "kept"), "OK");
   heal();
   stage.time.run(2 * TIMEOUT_MS);
-  set(destination, "STABLE");
+  setSlot(destination, KEY, "STABLE");
   rest();
   assert.equal(source.ask("GET", KEY), "kept");
 });

@@ -1,31 +1,13 @@
 /** A destination returns with an import that was completed, and then undone without it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { slotOf } from "../../src/testing/dataset.ts";
-import { PORT, type SimServer } from "../nodes/server.ts";
+import { PORT } from "../nodes/server.ts";
+import { idOf, KEYS_OF_SECOND, moveSlot } from "./key-moves.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
-/** In slots of the second primary. */
-const [EARLIER, KEY] = Array.from({ length: 20 }, (_, n) => `{k${n}}`).filter(
-  (key) => slotOf(key) > 6000 && slotOf(key) < 10_000,
-) as [string, string];
-
-const idOf = (node: SimServer) => String(node.ask("CLUSTER", "MYID"));
-
-/** The steps of redis-cli. */
-function move(key: string, from: SimServer, to: SimServer): void {
-  const set = (node: SimServer, verb: string, named: SimServer) =>
-    node.askWithin(1000, ["CLUSTER", "SETSLOT", slotOf(key), verb, idOf(named)]);
-  assert.equal(set(to, "IMPORTING", from), "OK");
-  assert.equal(set(from, "MIGRATING", to), "OK");
-  assert.equal(from.ask("MIGRATE", to.host, PORT, key, 0, 5000), "OK");
-  assert.equal(set(to, "NODE", to), "OK");
-  // It refuses if it has heard the claim, and is a replica already.
-  set(from, "NODE", to);
-}
+const [, KEY] = KEYS_OF_SECOND;
 
 test("a new shard's crashed primary keeps no key after its slots have moved back", () => {
-  const keys = [EARLIER, KEY];
   const { servers, stage } = cluster(6);
   const [source, destination, successor] = [servers[1]!, servers[3]!, servers[5]!];
   for (const node of [destination, successor]) {
@@ -34,15 +16,15 @@ test("a new shard's crashed primary keeps no key after its slots have moved back
   }
   stage.time.run(TIMEOUT_MS);
   assert.equal(successor.ask("CLUSTER", "REPLICATE", idOf(destination)), "OK");
-  for (const key of keys) {
+  for (const key of KEYS_OF_SECOND) {
     stage.time.run(2 * TIMEOUT_MS);
     assert.equal(source.ask("SET", key, "old"), "OK");
-    move(key, source, destination);
+    moveSlot(key, source, destination);
   }
   stage.time.run(50);
   destination.kill();
   stage.until(() => (successor.ask("SET", KEY, "new") === "OK" ? null : "no failover"));
-  for (const key of keys) move(key, successor, source);
+  for (const key of KEYS_OF_SECOND) moveSlot(key, successor, source);
   assert.equal(source.ask("DEL", KEY), "1");
   stage.time.run(10 * TIMEOUT_MS);
 
