@@ -221,9 +221,9 @@ export class Claims {
     if (lost.length + reopened.length === 0) return;
     if (myself.isPrimary) this.#stopWrites(node, isMove);
     if (this.#hasOnlyGainedBeside(node)) slots.moveAll(myself, null);
-    // A primary that has lost all its slots follows them, as do its replicas.
     const { allowReplicaMigration } = this.#view.settings;
-    // One that loses other slots too has been replaced, and its reopened keys are outdated.
+    // A primary that has lost all its slots follows them, as do its replicas. But one that has only
+    // reopened imports stays a primary, since following would delete their keys.
     const mayMove = lost.length > 0 && (allowReplicaMigration || count === lost.length);
     const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
     if (next !== null) this.#role.follow(next);
