@@ -325,7 +325,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     type: yesNo,
     default: "yes",
     summary:
-      "A replica, or an idle node of a cluster or quorum, runs sample commands on a scratch store once, so that its code is compiled before clients arrive. A new cluster node begins with sample slot moves.",
+      "A replica, or an idle node of a cluster or quorum, runs sample commands on a scratch store once, so that its code is compiled before clients arrive.",
   },
   {
     name: "scripts-stay-in-slot",
