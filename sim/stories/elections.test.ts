@@ -498,3 +498,14 @@ test("a winner that restarts empty waits for a sibling that it still lists under
   heal();
   assert.equal(writer().ask("GET", "{b}"), "old");
 });
+
+test("CLUSTER SHARDS does not list a replaced primary as online", () => {
+  const { primary, replica, servers, writer } = cluster(4);
+  primary.kill();
+  assert.equal(writer(), replica);
+  for (const node of servers.slice(1)) {
+    const shards = String(node.ask("CLUSTER", "SHARDS"));
+    assert.doesNotMatch(String(node.ask("CLUSTER", "NODES")), /fail/);
+    assert.equal(shards.match(/role,master,replication-offset,\d+,health,online/g)?.length, 3);
+  }
+});

@@ -119,7 +119,13 @@ function writeShards(cluster: ClusterMap, session: Session, reply: Reply): void 
     }
     reply.text("nodes");
     reply.array(nodes.length);
-    for (const node of nodes) writeShardNode(cluster, shownTo(session, node), reply);
+    for (const node of nodes) {
+      // An election after a crash does not wait until the old primary is marked as failed.
+      const isReplaced =
+        node.primary < 0 && own.length > 0 && own.every(({ owner }) => owner !== node.index);
+      const hasFailed = node.hasFailed || isReplaced;
+      writeShardNode(cluster, { ...shownTo(session, node), hasFailed }, reply);
+    }
   }
 }
 
