@@ -73,7 +73,8 @@ for (const product of ["zerohop", "redis-server", "valkey-9"] as const) {
     const blind = await checkWithout([a, b], "-cluster|countkeysinslot");
     assert.equal(blind.code, 0, blind.text);
 
-    await done(`fix ${a.port}`);
+    assert.match((await tool(`fix ${a.port} --yes`)).text, /--strays set-aside.*--strays gather/s);
+    await done(`fix ${a.port} --strays gather`);
     await done(`check ${a.port}`);
     for (const key of keys) assert.equal(await ask(a, `GET ${key}`), "stray");
   });

@@ -24,12 +24,7 @@ import {
   untilAgreed,
 } from "../agreement.ts";
 import { cancelTasks, unfinishedTasks } from "../atomic-moves.ts";
-import {
-  doubtfulImports,
-  type Holding,
-  hasInheritedKeys,
-  refuseDoubtful,
-} from "../doubtful-keys.ts";
+import { doubtfulImports, type Holding, refuseDoubtful } from "../doubtful-keys.ts";
 import { named, openSlots, strangers } from "../findings.ts";
 import { indexSteps } from "../index-findings.ts";
 import { type Context, type Job, order, type Step, until } from "../job.ts";
@@ -215,18 +210,13 @@ function straySteps(
 }
 
 const gatherStrays: Stage = async (context, view, flags) => {
-  const certain: Holding[] = [];
-  const doubtful = await doubtfulImports(context.peers, view);
-  for (const node of livePrimaries(view)) {
+  const holdings = await doubtfulImports(context.peers, view);
+  for (const node of livePrimaries(view))
     for (const stray of await straysOf(context.peers, view, node))
-      (hasInheritedKeys(node) ? doubtful : certain).push({ ...stray, node });
-  }
+      holdings.push({ ...stray, node });
   const choice = flags.text("strays");
-  if (choice !== undefined)
-    return straySteps(context, view, [...certain, ...doubtful], choice === "gather");
-  if (certain.length > 0) return straySteps(context, view, certain, true);
-  refuseDoubtful(view, doubtful);
-  return straySteps(context, view, doubtful, true);
+  if (choice === undefined) refuseDoubtful(view, holdings);
+  return straySteps(context, view, holdings, choice === "gather");
 };
 
 const STAGES: readonly (readonly [string, Stage])[] = [
