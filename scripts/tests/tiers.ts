@@ -17,7 +17,7 @@ import { SETTINGS, type SettingName } from "./settings.ts";
 /** Unit tests and stories are in these folders, except for `NO_UNITS`. */
 const UNITS: readonly string[] = ["src/", "sim/", "scripts/", "bench/", "test/support/"];
 const NO_UNITS: readonly string[] = [
-  ...["sim/worlds/worlds.", "sim/worlds/planted.", "sim/quorum/faults."],
+  ...["sim/worlds/worlds.", "sim/worlds/planted.", "sim/quorum/faults.", "sim/orders/large."],
   ...["bench/gate.", "bench/rows."],
 ];
 

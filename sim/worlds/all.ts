@@ -7,6 +7,7 @@ import { crashesWorld } from "./crashes.ts";
 import { failoversWorld } from "./failovers.ts";
 import { foldersWorld } from "./folders.ts";
 import { journalWorld } from "./journal.ts";
+import { keyMovesWorld } from "./key-moves.ts";
 import { lostMemberWorld } from "./lost-member.ts";
 import { operatorWorld } from "./operator.ts";
 import { outageStormWorld, outagesWorld } from "./outages.ts";
@@ -34,6 +35,7 @@ export const WORLDS: Readonly<Record<string, (stage: Stage) => void | Promise<vo
   cluster: clusterWorld,
   quorum: quorumWorld,
   scopes: scopesWorld,
+  "key-moves": keyMovesWorld,
   "cluster-storm": clusterStormWorld,
   "quorum-storm": quorumStormWorld,
   "cluster-restarts": (stage) => clusterStormWorld(stage, OF_RESTARTS),

@@ -2,8 +2,12 @@
 
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import type { Header } from "../../src/cluster/bus/packet.ts";
 import { ClusterMember } from "../../src/cluster/member.ts";
+import { BusSender } from "../../src/cluster/state/bus-sender.ts";
 import { ConfigFile } from "../../src/cluster/state/config-file.ts";
+import type { ClusterNode } from "../../src/cluster/state/node.ts";
+import { Releases } from "../../src/cluster/state/releases.ts";
 import { Command } from "../../src/commands/core/command.ts";
 import { KEY_RO } from "../../src/commands/core/key-specs.ts";
 import type { Done } from "../../src/env/files/disk.ts";
@@ -48,6 +52,35 @@ test("planted: a rewrite whose new part is not in the manifest", async (t) => {
     done(null),
   );
   await assertFound(t, "journal", 67, /is lost/);
+});
+
+test("planted: a destination that claims a slot before its release", async (t) => {
+  const { tell } = BusSender.prototype;
+  const { step } = Releases.prototype;
+  const questions: [ClusterNode, string][] = [];
+  plant(
+    t,
+    BusSender.prototype,
+    "tell",
+    function (this: BusSender, ...args: Parameters<typeof tell>) {
+      const [node, body] = args;
+      if (body.kind === "module" && body.text.startsWith("slot-question"))
+        questions.push([node, body.text]);
+      else tell.apply(this, args);
+    },
+  );
+  plant(t, Releases.prototype, "step", function (this: Releases) {
+    step.call(this);
+    for (const [node, text] of questions.splice(0)) {
+      this.heard(
+        node,
+        { configEpoch: node.configEpoch } as Header,
+        text.replace("question", "answer"),
+      );
+      step.call(this);
+    }
+  });
+  await assertFound(t, "key-moves", 3, /is lost|discarded/);
 });
 
 /** Replaces a method for one test. A mock would keep a record of every call. */

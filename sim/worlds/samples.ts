@@ -65,6 +65,7 @@ export const SAMPLES: Readonly<Record<string, Sample>> = {
     fresh: 10,
     least: { writes: 80, [JUDGED_WITH_AOF]: 60, "new writers": 0.2, "slow reads": 1 },
   },
+  "key-moves": { fixed: 20, fresh: 20, least: { writes: 15, moves: 3, kill: 0.5, verbs: 0.3 } },
   "quorum-crashes": {
     fixed: 20,
     fresh: 20,
