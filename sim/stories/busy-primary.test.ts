@@ -1,7 +1,7 @@
 /** Stories of a cluster's primary that loses slots while its first thread runs a long command. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { slotOf } from "../../src/testing/dataset.ts";
+import { override } from "./key-moves.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 type Shard = ReturnType<typeof cluster>;
@@ -74,9 +74,7 @@ test("the other threads redirect writes to a slot that another primary has claim
   const shard = cluster(6, {}, 2);
   const other = shard.servers[1]!;
   const end = shard.primary.occupyFirstThread();
-  const [from, to] = [shard.primary, other].map((one) => String(one.ask("CLUSTER", "MYID")));
-  other.ask("CLUSTER", "SETSLOT", slotOf("{b}"), "IMPORTING", from!);
-  other.ask("CLUSTER", "SETSLOT", slotOf("{b}"), "NODE", to!);
+  override(other, "{b}");
   shard.stage.time.run(1000);
   const line = write(shard);
   end();

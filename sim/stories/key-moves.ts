@@ -33,3 +33,10 @@ export function moveSlot(key: string, from: SimServer, to: SimServer): void {
   // It refuses if it has heard the claim, and is a replica already.
   askSetSlot(from, key, ["NODE", idOf(to)]);
 }
+
+/** An operator takes a key's slot from its owner, without a move. */
+export function override(taker: SimServer, key: string): void {
+  for (const verb of ["DELSLOTS", "ADDSLOTS"])
+    assert.equal(taker.ask("CLUSTER", verb, slotOf(key)), "OK");
+  assert.match(String(taker.ask("CLUSTER", "BUMPEPOCH")), /^(BUMPED|STILL)/);
+}

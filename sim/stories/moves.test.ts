@@ -112,7 +112,7 @@ for (const order of ["CLUSTER FAILOVER", "SHUTDOWN"]) {
   });
 }
 
-test("a destination keeps its slot if the source's successor has not heard of the move", () => {
+test("an import ends with the source's successor, which has not heard of the release", () => {
   const all = cluster();
   const { dest, source, sourceReplica, stage, writer } = all;
   openSlot(all);
@@ -122,13 +122,15 @@ test("a destination keeps its slot if the source's successor has not heard of th
   dest.ask("CLUSTER", "BUMPEPOCH");
   stage.time.run(100);
   const repair = stage.cut((_from, to) => to === sourceReplica);
-  const mute = stage.cut((from, to) => from === dest && to === source);
-  assert.equal(dest.ask("CLUSTER", "SETSLOT", SLOT, "NODE", idOf(dest)), "OK");
+  const line = dest.open(0);
+  line.send([["CLUSTER", "SETSLOT", SLOT, "NODE", idOf(dest)]]);
+  stage.time.run(100);
+  assert.deepEqual(line.values, []);
   sourceReplica.ask("CLUSTER", "FAILOVER", "TAKEOVER");
   stage.time.run(100);
   repair();
-  mute();
   stage.time.run(3000);
+  assert.deepEqual(line.values, ["OK"]);
   assert.equal(writer(KEY).ask("GET", KEY), "1");
 });
 

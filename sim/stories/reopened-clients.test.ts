@@ -1,9 +1,9 @@
-/** Clients wait on a destination that gives its slot back to a source that has kept it. */
+/** Clients wait in a slot that is, or becomes, an importing one. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { PORT } from "../nodes/server.ts";
-import { idOf, setSlot } from "./key-moves.ts";
+import { idOf, override, setSlot } from "./key-moves.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 /** In a slot of the third primary. */
@@ -13,26 +13,16 @@ for (const [words, last] of [
   [["BLPOP", KEY, "0"], /MOVED/],
   [["SSUBSCRIBE", KEY], /sunsubscribe/],
 ] as const) {
-  test(`a destination that gives its slot up ends a client's ${words[0]}`, () => {
+  test(`a node that gives its slot up and imports it ends a client's ${words[0]}`, () => {
     const { servers, stage } = cluster(4);
-    const [destination, source] = [servers[1]!, servers[2]!];
-    destination.ask("CLUSTER", "BUMPEPOCH");
-    stage.time.run(500);
-    setSlot(destination, KEY, "IMPORTING", idOf(source));
-    setSlot(source, KEY, "MIGRATING", idOf(destination));
-    const isServer = (one: unknown) => servers.includes(one as never);
-    const heal = stage.cut(
-      (a, b) => isServer(a) && isServer(b) && (a === destination) !== (b === destination),
-    );
-    setSlot(destination, KEY, "NODE", idOf(destination));
-    const client = destination.open(0);
+    const [owner, node] = [servers[1]!, servers[2]!];
+    const client = node.open(0);
     client.send([[...words]]);
-    stage.time.run(TIMEOUT_MS / 5);
-    setSlot(source, KEY, "STABLE");
-    assert.match(String(source.ask("CLUSTER", "BUMPEPOCH")), /BUMPED/);
-    heal();
-    stage.time.run(4 * TIMEOUT_MS);
-    assert.equal(destination.ask("GET", KEY), `-MOVED ${slotOf(KEY)} ${source.host}:${PORT}`);
+    override(owner, KEY);
+    stage.time.run(1);
+    setSlot(node, KEY, "IMPORTING", idOf(owner));
+    stage.time.run(TIMEOUT_MS);
+    assert.equal(node.ask("GET", KEY), `-MOVED ${slotOf(KEY)} ${owner.host}:${PORT}`);
     assert.match(String(client.values.at(-1)), last);
   });
 }

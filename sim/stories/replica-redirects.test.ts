@@ -80,9 +80,11 @@ test("a replica redirects from the source's last SETSLOT until the new owner's c
   const { ask, dest, destId, moveKey, replica, setSlot, source, stage } = scene();
   setSlot(source, "MIGRATING", destId);
   for (const key of ["{b}", "{b}stays"]) moveKey(key);
-  setSlot(source, "NODE", destId);
-  stage.time.run(5);
-  assert.equal(read(replica, "GET", "{b}"), ask);
+  const heal = stage.cut((from, to) => from === dest && to === source);
+  source.open(0).send([["CLUSTER", "SETSLOT", SLOT, "NODE", destId]]);
+  stage.time.run(500);
+  for (const node of [source, replica]) assert.equal(read(node, "GET", "{b}"), ask);
+  heal();
   setSlot(dest, "NODE", destId);
   stage.time.run(50);
   assert.equal(read(replica, "GET", "{b}"), ask.replace("ASK", "MOVED"));

@@ -255,6 +255,7 @@ for (const fault of ["kill", "cutPower"] as const) {
     const [from, to] = [first, second].map((one) => String(one.ask("CLUSTER", "MYID")));
     for (let slot = 0; slot < 5; slot++) {
       second.ask("CLUSTER", "SETSLOT", slot, "IMPORTING", from!);
+      first.ask("CLUSTER", "SETSLOT", slot, "MIGRATING", to!);
       assert.equal(second.ask("CLUSTER", "SETSLOT", slot, "NODE", to!), "OK");
     }
     assert.ok(second.disk.files.has("/data/nodes.conf.wal"));

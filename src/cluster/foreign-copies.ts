@@ -44,8 +44,8 @@ export class ForeignCopies {
   }
 
   #candidates(): readonly SlotRange[] {
-    const { expendable, myself, released } = this.#view;
-    if (myself.isPrimary) return released.ranges;
+    const { expendable, myself, outdated } = this.#view;
+    if (myself.isPrimary) return outdated.ranges;
     if (expendable.length > 0) return expendable;
     // After a failover, the new primary's deletions may arrive before its first notice.
     return myself.shardId === this.#shardId && myself.primary?.isZeroHop ? this.#ranges : [];

@@ -3,8 +3,10 @@
  * data. If this fails, the member logs a warning and continues.
  */
 
+import { type SlotRange, slotsIn, slotsText } from "../base/slot-ranges.ts";
+import type { Config } from "../config/config.ts";
 import type { Done } from "../env/files/disk.ts";
-import type { KeyChoice } from "../keyspace/key-choice.ts";
+import { type KeyChoice, keysOfSlots } from "../keyspace/key-choice.ts";
 import { FOLDER } from "./kept-files.ts";
 import type { JournalDeps } from "./log/journal-deps.ts";
 import { renaming } from "./snapshot/rdb-file.ts";
@@ -71,21 +73,51 @@ export function setKeysAside(
   choice: KeyChoice,
   done: () => void,
 ): void {
-  const { context, disk, pathOf } = parts;
-  const { config } = context;
-  if (!config.appendOnly && config.text("save") === "") {
+  if (!isPersistent(parts.context.config)) {
     done();
     return;
   }
-  const path = `${pathOf(FOLDER)}/scope-${encodeURIComponent(name).slice(0, 200)}.rdb`;
-  const end = (error: string | null): void => {
+  const path = `${parts.pathOf(FOLDER)}/scope-${encodeURIComponent(name).slice(0, 200)}.rdb`;
+  saveKeys(parts, path, choice, (error) => {
     report(parts, `The old copy of scope '${name}'`, path, error);
     done();
+  });
+}
+
+/**
+ * Saves the keys of slots that another shard has taken without a move, to a new file. `done` gets
+ * whether the keys may be deleted.
+ */
+export function setSlotsAside(
+  parts: JournalDeps,
+  ranges: readonly SlotRange[],
+  done: (mayDelete: boolean) => void,
+): void {
+  const { context, pathOf } = parts;
+  const { config, random, store } = context;
+  const { tables } = store.databases[0]!;
+  const what = `Another shard has claimed slots ${slotsText(slotsIn(ranges), 20)}, whose keys were not moved`;
+  const path = `${pathOf(FOLDER)}/slots-${Math.floor(store.clock.unixMs)}-${random.u32()}.rdb`;
+  const end: Done = (error) => {
+    const kept = `They cannot be saved in ${path} (${error}), so they stay for zerohop cluster fix`;
+    context.log("warning", `${what}. ${error === null ? `They are set aside in ${path}` : kept}`);
+    done(error === null);
   };
-  const problem = disk.makeFolder(pathOf(FOLDER));
-  // Never cancel this save. Even during a shutdown, a new copy of the scope may arrive and delete
-  // these keys.
+  if (ranges.every(([first, last]) => tables.slotRangeBytes(first, last) === 0)) done(true);
+  else if (!isPersistent(config)) {
+    context.log("warning", `${what}. They are deleted, since this node keeps no files`);
+    done(true);
+  } else saveKeys(parts, path, keysOfSlots(ranges), end);
+}
+
+function isPersistent(config: Config): boolean {
+  return config.appendOnly || config.text("save") !== "";
+}
+
+function saveKeys(parts: JournalDeps, path: string, choice: KeyChoice, done: Done): void {
+  const problem = parts.disk.makeFolder(parts.pathOf(FOLDER));
+  // Never cancel this save. Even during a shutdown, a new copy may arrive and delete these keys.
   const isWanted = (): boolean => true;
-  if (problem !== null) end(problem);
-  else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done: end });
+  if (problem !== null) done(problem);
+  else saveSnapshot(parts, { path, choice, isWanted, isBase: false, begun: () => {}, done });
 }

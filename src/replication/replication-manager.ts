@@ -2,6 +2,7 @@
 
 import { verify } from "../base/assert.ts";
 import { lowerText } from "../base/bytes.ts";
+import type { SlotRange } from "../base/slot-ranges.ts";
 import type { Position } from "../commands/core/hosts/replication.ts";
 import {
   NO_ID,
@@ -16,7 +17,7 @@ import type { JournalDeps } from "../journal/log/journal-deps.ts";
 import type { FilePersistence } from "../journal/persistence.ts";
 import { type GroupNote, isFlushedReplica, writeLine } from "../journal/position-notes.ts";
 import { type FiledPosition, noteOf } from "../journal/saved-position.ts";
-import { hasKeys } from "../journal/set-aside.ts";
+import { hasKeys, setSlotsAside } from "../journal/set-aside.ts";
 import { LOADING } from "../server/dispatch/gate.ts";
 import type { ReplicationParts } from "../server/replication.ts";
 import type { StreamClient } from "../server/session/stream-client.ts";
@@ -83,6 +84,8 @@ export const TOKEN: Topic<null, string> = { name: "token" };
 export const RELOAD_LOG: Topic<null, string | null> = { name: "reload-log" };
 export const SAVE: Topic<null, string | null> = { name: "save" };
 export const START_SAVE: Topic<null, null> = { name: "start-save" };
+/** See `setSlotsAside`. */
+export const SET_SLOTS_ASIDE: Topic<readonly SlotRange[], boolean> = { name: "set-slots-aside" };
 /** Answered once the files are loaded. */
 export const RESTORED: Topic<null, Restored> = {
   name: "restored",
@@ -251,6 +254,7 @@ export class ReplicationManager {
       this.handleOrders();
     });
     persistence.locate = (found) => this.findOffset(() => found(this.filePosition()));
+    rpcServer.on(SET_SLOTS_ASIDE, (ranges, answer) => setSlotsAside(this.files, ranges, answer));
     rpcServer.on(SETTLE, (waitMs, answer) => this.settle(waitMs, answer));
     rpcServer.on(DRAIN, (waitMs, answer) => drain(this.files, this, waitMs, () => answer(null)));
     rpcServer.on(LAG_NOTICE, (_, answer) => {

@@ -8,7 +8,7 @@
  *   2168  46 ip | u16 extensions | 6 unused
  *   2222  u64 epoch | u64 time | u64 history: the data's generation, in bytes unused by Redis
  *   2246  u16 other port | u16 bus port | u16 flags
- *   2252  u8 1: the cluster is down | u8 message flags | 2 unused
+ *   2252  u8 1: the cluster is down | 3 message flags
  *   2256  the body
  *
  *   ping, pong, meet      gossip entries, then extensions
@@ -105,7 +105,7 @@ export function decode(bytes: Uint8Array): Packet | null {
   const replicaOf = text(bytes, 2128, ID_BYTES);
   if (!ID.test(sender) || (replicaOf !== "" && !ID.test(replicaOf))) return null;
   if (replicaOf === sender) return null;
-  const messageFlags = bytes[2253]! | (bytes[2255]! << 16);
+  const messageFlags = bytes[2253]! | (bytes[2254]! << 8) | (bytes[2255]! << 16);
   const isZeroHop = (messageFlags & MESSAGE_ZEROHOP) !== 0;
   const header: Header = {
     sender,
@@ -273,6 +273,7 @@ export function encode({ header, body }: Packet): Uint8Array {
   view.setUint16(2250, header.flags);
   bytes[2252] = header.isDown ? 1 : 0;
   bytes[2253] = header.messageFlags;
+  bytes[2254] = header.messageFlags >> 8;
   bytes[2255] = header.messageFlags >> 16;
   let at = HEADER_BYTES;
   for (const part of parts) {

@@ -27,6 +27,10 @@ export const MESSAGE_PAUSED = 1;
 export const MESSAGE_FORCEACK = 2;
 /** The sender understands extensions of pings. */
 export const MESSAGE_EXTENSIONS = 4;
+/** The second byte of the flags, which Redis ignores. See `state/releases.ts`. */
+export const MESSAGE_RELEASE_RULE: number = 1 << 8;
+/** In a ping or pong: the sender has voted for a replica of the receiver, or knows a successor. */
+export const MESSAGE_CONTESTED: number = 2 << 8;
 /** The third byte of the flags, which Redis ignores. The sender supports the flags below. */
 export const MESSAGE_ZEROHOP: number = 1 << 16;
 /** Requests a vote from nodes that have found the primary's ports closed. */
@@ -140,7 +144,7 @@ export type Body =
       readonly configEpoch: number;
       readonly slots: Uint8Array;
     }
-  /** Ours: see `sync/message.ts`, `state/slot-move-notices.ts` and `state/final-rank.ts`. */
+  /** Ours: see `sync/message.ts`, and the notices, releases and final ranks in `state/`. */
   | { readonly kind: "module"; readonly text: string }
   | { readonly kind: "auth-req" | "auth-ack" | "mfstart" };
 

@@ -129,6 +129,8 @@ export class TestNode implements ClusterHost {
   resumeWrites(): void {}
   leaseUntil(): void {}
   changed(): void {}
+  countKeys(): void {}
+  setKeysAside(): void {}
   drop(): void {}
   empty(): void {}
 }

@@ -137,7 +137,7 @@ export class RecordedMoves {
 
   /** At the start of a term: makes the claim agree with the record. False if it had to change. */
   restoreClaim(): boolean {
-    const { myself, slots, host } = this.state.view;
+    const { myself, host } = this.state.view;
     const { gained, giving, lost } = this.record!;
     const extra = slotsIn(lost).filter((slot) => myself.hasSlot(slot));
     const missing = slotsIn(gained).filter(
@@ -146,7 +146,7 @@ export class RecordedMoves {
     for (const slot of slotsIn(lost)) this.doomed.add(slot);
     if (extra.length + missing.length === 0) return true;
     host.log("notice", `Slot moves have brought ${missing.length} slots and taken ${extra.length}`);
-    for (const slot of extra) slots.assign(slot, null);
+    for (const slot of extra) this.state.view.setOwner(slot, null, "heard");
     this.state.claimSlots(missing, 0, () => {});
     return false;
   }

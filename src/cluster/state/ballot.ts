@@ -137,10 +137,11 @@ export class Ballot {
   }
 
   #newerOwner(candidate: ClusterNode, header: Header): string | null {
-    const { slots } = this.#view;
+    const { myself, slots } = this.#view;
     for (let slot = 0; slot < SLOTS; slot++) {
-      if (!hasBit(header.slots, slot) || slots.isFree(slot)) continue;
-      const owner = slots.ownerOf(slot)!;
+      const owner = hasBit(header.slots, slot) ? slots.ownerOf(slot) : null;
+      if (owner === myself && slots.isFree(slot)) return `this node has released slot ${slot}`;
+      if (owner === null || slots.isFree(slot)) continue;
       if (owner.configEpoch > header.configEpoch) {
         // Its failed primary cannot correct it, and no sibling with less data gets a vote.
         this.#busSender.correct(candidate, owner);

@@ -10,6 +10,7 @@ import {
   type Body,
   type GossipEntry,
   type Header,
+  MESSAGE_CONTESTED,
   MESSAGE_ELECTED,
   MESSAGE_ENDED,
   MESSAGE_EXTENSIONS,
@@ -19,6 +20,7 @@ import {
   MESSAGE_OPEN_VOTE,
   MESSAGE_PAUSED,
   MESSAGE_RECENT,
+  MESSAGE_RELEASE_RULE,
   MESSAGE_UNFIT,
   MESSAGE_VOLATILE,
   MESSAGE_YIELDING,
@@ -68,6 +70,7 @@ export class BusSender {
     const gossip = chooseGossip(this.#view, node);
     const messageFlags =
       (node?.isReplaceable || node?.isSavedAsStopped ? MESSAGE_NO_LEASE : 0) |
+      (node?.isContested ? MESSAGE_CONTESTED : 0) |
       (node?.mayBeReplaced && this.#claim.replicaOf === "" ? MESSAGE_OPEN_VOTE : 0);
     this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }
@@ -93,6 +96,11 @@ export class BusSender {
   answer(node: ClusterNode, body: Body, special: Special = {}): void {
     const link = node.outbound ?? node.inbound;
     if (link !== null) this.#send(link, body, special);
+  }
+
+  /** Replies on the link of the request, so that the asker knows when the reply may be lost. */
+  reply({ inbound }: ClusterNode, body: Body): void {
+    if (inbound !== null) this.#send(inbound, body);
   }
 
   /** On both links to a node. */
@@ -181,7 +189,8 @@ export class BusSender {
 }
 
 function messageFlagsOf({ hasRecentData, host, isPaused, myself, recovery }: View): number {
-  const flags = MESSAGE_EXTENSIONS | MESSAGE_ZEROHOP | (isPaused ? MESSAGE_PAUSED : 0);
+  const always = MESSAGE_EXTENSIONS | MESSAGE_ZEROHOP | MESSAGE_RELEASE_RULE;
+  const flags = always | (isPaused ? MESSAGE_PAUSED : 0);
   if (host.dataState() === "loading") return flags | MESSAGE_LOADING;
   if (myself.isPrimary) return flags | (recovery === "yielding" ? MESSAGE_YIELDING : 0);
   const age = hasRecentData ? MESSAGE_RECENT : 0;
@@ -198,12 +207,11 @@ function stopFlagsOf({ host, settings }: View): number {
 }
 
 /** A replica speaks for its primary. */
-function claimOf({ myself }: View): Claim {
-  const { configEpoch, slots } = myself.speaksFor;
+function claimOf({ myself, slots }: View): Claim {
   return {
     flags: myself.flags,
-    configEpoch,
-    slots: slots.slice(),
+    configEpoch: myself.speaksFor.configEpoch,
+    slots: slots.claimsOf(myself.speaksFor),
     replicaOf: myself.primary?.id ?? "",
   };
 }

@@ -1,6 +1,9 @@
 /**
  * Derives slot ownership from the claims of other nodes. Every primary claims its slots under its
  * config epoch, and the higher epoch wins. A replica repeats its primary's claim.
+ *
+ * A node may drop a slot from its claim, or add one, without a new epoch. Only its messages on the
+ * link that it has dialled tell which came last, since they stay in order.
  */
 
 import { equalBytes } from "../../base/bytes.ts";
@@ -10,7 +13,7 @@ import { hasSlot } from "../sync/record.ts";
 import type { ShardSync } from "../sync/shard-sync.ts";
 import type { BusSender } from "./bus-sender.ts";
 import type { ManualFailover } from "./manual-failover.ts";
-import { type ClusterNode, slotsBeyond } from "./node.ts";
+import { type BusLink, type ClusterNode, slotsBeyond } from "./node.ts";
 import type { Role } from "./role.ts";
 import type { SlotMoveNotices } from "./slot-move-notices.ts";
 import type { View } from "./view.ts";
@@ -40,18 +43,34 @@ export class Claims {
     this.#role = role;
   }
 
-  /** Applies the sender's role, epoch and slots from a header. */
-  heard(sender: ClusterNode, header: Header): void {
+  /**
+   * Applies the sender's role, epoch and slots from a header. Only with `corrects` does an outdated
+   * claim get an UPDATE: a notice may come between an operator's ADDSLOTS and BUMPEPOCH.
+   */
+  heard(sender: ClusterNode, header: Header, link: BusLink, corrects = true): void {
+    const view = this.#view;
+    const { configEpoch, replicaOf } = header;
+    if (replicaOf === "" && sender.isPrimary && configEpoch < sender.configEpoch) {
+      // The message is late, or the sender's file has lost its epoch.
+      if (link.isInbound) this.#busSender.correct(sender, sender);
+      return;
+    }
     if (this.#isOutdated(sender, header)) return;
-    this.#view.imports.heard(sender, header.slots);
+    const isNewer = replicaOf === "" && configEpoch > sender.configEpoch;
+    if (isNewer) {
+      sender.configEpoch = configEpoch;
+      view.changed();
+    }
     const deposed = sender.isPrimary ? this.#rivalOf(sender) : undefined;
     this.#noteRole(sender, header);
     const claimant = sender.isPrimary ? sender : sender.primary;
-    if (claimant !== null && !sameSlots(claimant.slots, header.slots)) {
-      if (sender.isPrimary) this.#apply(sender, header.configEpoch, header.slots);
+    if (claimant !== null && !sameSlots(view.slots.claimsOf(claimant), header.slots)) {
+      const isLatest = isNewer || link.isInbound || sender.inbound === null;
+      if (sender.isPrimary) this.#apply(sender, header.slots, isLatest);
       else this.#busSender.tellMissedSlots(sender, header);
-      this.#correct(sender, header);
+      if (corrects) this.#correct(sender, header);
     }
+    this.#retirePredecessors(sender);
     if (deposed !== undefined && sender.isVoter) {
       // It would hear of that only at its next ping, and one of the two may begin to serve before.
       if (deposed.slotCount === 0) mark("an outbid winner is told at once");
@@ -82,10 +101,12 @@ export class Claims {
       this.#role.claim(false);
       return;
     }
+    const isNewer = body.configEpoch > node.configEpoch;
     view.becamePrimary(node);
     node.configEpoch = body.configEpoch;
     view.changed();
-    this.#apply(node, body.configEpoch, body.slots);
+    this.#apply(node, body.slots, isNewer);
+    this.#retirePredecessors(node);
     this.#inheritImports(node);
     this.#leaveChain();
   }
@@ -100,18 +121,27 @@ export class Claims {
 
   /** Takes the slots whose import `node` ended unheard, since the later writes are here. */
   #inheritImports(node: ClusterNode): void {
-    const { imports, myself, slots } = this.#view;
-    const ended = [...slots.importing].filter(
-      ([slot]) => node.hasSlot(slot) && this.#importsFor(node, slot),
+    const { slots } = this.#view;
+    const ended = [...slots.importing.keys()].filter(
+      (slot) => node.hasSlot(slot) && !slots.isFree(slot) && this.#importsFor(node, slot),
     );
-    if (ended.length === 0 || !this.#mayTakeEpoch) return;
+    if (ended.length === 0 || this.#role.obstacleToClaim(true) !== null) return;
     mark("a successor takes the slot that its primary claimed unheard");
-    for (const [slot, source] of ended) {
-      slots.assign(slot, myself);
-      slots.setImporting(slot, null);
-      imports.ended(slot, source);
-    }
+    for (const slot of ended) this.#view.setOwner(slot, this.#view.myself, "failover");
     this.#role.claim(true);
+  }
+
+  /** A replaced primary that claims nothing leaves its released slots to its successor. */
+  #retirePredecessors(successor: ClusterNode): void {
+    const view = this.#view;
+    for (const old of successor.isPrimary ? view.nodes.all : []) {
+      const isReplaced =
+        old.shardId === successor.shardId && old.configEpoch < successor.configEpoch;
+      if (!isReplaced || !old.isVoter || view.slots.claimCount(old) > 0) continue;
+      const isOwn = old === view.myself.speaksFor;
+      view.moveSlots(old, successor, "failover");
+      if (isOwn) this.#role.follow(successor);
+    }
   }
 
   /**
@@ -178,74 +208,95 @@ export class Claims {
       view.becamePrimary(primary);
       primary.configEpoch = Math.max(primary.configEpoch, configEpoch);
     }
+    const heir = primary?.isPrimary && primary !== view.myself ? primary : null;
     // This node may have missed a move. Under the new epoch, that slot would outbid its real owner.
-    for (const slot of slotsBeyond(sender.slots, header.slots)) view.slots.assign(slot, null);
-    view.slots.moveAll(sender, primary?.isPrimary && primary !== view.myself ? primary : null);
+    view.slots.noteClaims(sender, header.slots);
+    view.moveSlots(sender, heir, "failover");
   }
 
-  /** Gives `node` the slots that it claims, unless their owner's epoch is at least as high. */
-  #apply(node: ClusterNode, configEpoch: number, claimed: Uint8Array): void {
-    const { imports, slots, myself } = this.#view;
+  /**
+   * Gives `node` the slots that it claims, unless their owner's epoch is at least as high.
+   * `isLatest`: no claim of that node that this one has heard is newer.
+   */
+  #apply(node: ClusterNode, claimed: Uint8Array, isLatest: boolean): void {
+    const view = this.#view;
+    const { slots, myself } = view;
     const mine = myself.speaksFor;
     const lost: number[] = [];
-    const kept: number[] = [];
-    const reopened: number[] = [];
     const wanted = slotsBeyond(claimed, node.slots);
-    const count = wanted.length + slots.noteClaims(node, claimed);
+    if (isLatest && slots.noteClaims(node, claimed)) view.changed();
+    const count = wanted.length + slots.claimCount(node);
     let isOutbid = false;
     let isMove = true;
+    let isHandedOver = true;
     for (const slot of wanted) {
       const owner = slots.ownerOf(slot);
-      if (!slots.isFree(slot) && this.#epochOf(owner!, node) >= configEpoch) continue;
+      if (!this.#wins(node, slot, isLatest)) continue;
       if (owner === mine && this.#wasMovedFrom(node, slot)) {
         isOutbid = true;
         continue;
       }
-      const answer = owner === myself ? imports.answer(node, slot) : "yield";
-      if (answer === "outbid" && !this.#mayBeReplaced) {
-        kept.push(slot);
-        continue;
-      }
-      if (owner === mine) (answer === "yield" ? lost : reopened).push(slot);
+      if (owner === mine) lost.push(slot);
       if (owner === myself && !slots.migrating.has(slot)) isMove = false;
-      slots.assign(slot, node);
-      this.#view.changed();
+      if (owner === myself && !this.#isHandedOver(slot)) isHandedOver = false;
+      view.setOwner(slot, node, "heard");
     }
-    imports.reopen(node, reopened);
-    const defends = kept.length > 0 && this.#mayTakeEpoch;
-    if (defends) imports.outbid(node, kept);
-    if ((isOutbid && this.#sync?.isServing) || defends) {
-      this.#view.currentEpoch = Math.max(this.#view.currentEpoch, configEpoch);
-      this.#role.claim(true);
-    }
-    if (lost.length + reopened.length === 0) return;
+    if (isOutbid && this.#sync?.isServing) this.#role.claim(true);
+    if (lost.length === 0) return;
     if (myself.isPrimary) this.#stopWrites(node, isMove);
-    if (this.#hasOnlyGainedBeside(node)) slots.moveAll(myself, null);
-    const { allowReplicaMigration } = this.#view.settings;
-    // A primary that has lost all its slots follows them, as do its replicas. But one that has only
-    // reopened imports stays a primary, since following would delete their keys.
-    const mayMove = lost.length > 0 && (allowReplicaMigration || count === lost.length);
-    const next = mine.slotCount > 0 ? null : (this.#successor() ?? (mayMove ? node : null));
+    if (this.#hasOnlyGainedBeside(node)) view.moveSlots(myself, null, "heard");
+    const mayMove = view.settings.allowReplicaMigration || count === lost.length;
+    const isSibling = node.shardId === myself.shardId;
+    if (isSibling) this.#retirePredecessors(node);
+    if (myself.speaksFor !== mine) return;
+    // Following another shard would delete the keys too.
+    if (((isHandedOver || isSibling) && this.#followSlots(node, mayMove)) || myself.isReplica)
+      return;
+    this.#moveNotices.lost(lost, node);
+    if (isHandedOver) view.host.drop(lost);
+    else view.host.setKeysAside(lost, () => this.#dropSaved(lost, node, mayMove));
+  }
+
+  #isHandedOver(slot: number): boolean {
+    const { host, slots } = this.#view;
+    return slots.isReleased(slot) || host.isHandedOver?.(slot) === true;
+  }
+
+  #dropSaved(lost: readonly number[], winner: ClusterNode, mayMove: boolean): void {
+    const { host, myself, nodes, slots } = this.#view;
+    const isThere = winner.isPrimary && nodes.find(winner.id) === winner;
+    if (myself.isReplica || this.#followSlots(winner, mayMove && isThere)) return;
+    host.drop(lost.filter((slot) => !myself.hasSlot(slot) && !slots.importing.has(slot)));
+  }
+
+  /** Whether the claim of `node` takes a slot from the node that is listed as its owner. */
+  #wins(node: ClusterNode, slot: number, isLatest: boolean): boolean {
+    const { myself, slots } = this.#view;
+    const owner = slots.ownerOf(slot);
+    if (owner === null) return true;
+    const source = slots.awaited.get(slot);
+    if (source !== undefined)
+      return node.shardId !== source.shardId && node.configEpoch > source.configEpoch;
+    const isMeant = owner !== myself || slots.migrating.get(slot)?.shardId === node.shardId;
+    if (isLatest && isMeant && slots.isFree(slot)) return true;
+    return this.#epochOf(owner, node) < node.configEpoch;
+  }
+
+  /**
+   * A primary that has lost all its slots follows them, as do its replicas, unless it is importing
+   * others. True if it does.
+   */
+  #followSlots(winner: ClusterNode, mayMove: boolean): boolean {
+    const { myself, slots } = this.#view;
+    if (myself.speaksFor.slotCount > 0) return false;
+    const isImporting = slots.importing.size > 0 && winner.shardId !== myself.shardId;
+    const next = this.#successor() ?? (mayMove && !isImporting ? winner : null);
     if (next !== null) this.#role.follow(next);
-    else if (myself.isPrimary) {
-      this.#moveNotices.lost(lost, node);
-      this.#view.host.drop(lost);
-      if (isMove) this.#role.confirmRelease([node]);
-    }
+    return next !== null;
   }
 
   #epochOf(owner: ClusterNode, rival: ClusterNode): number {
     return owner === this.#view.myself ? this.#role.epochAgainst(rival) : owner.configEpoch;
-  }
-
-  /** A new epoch could outbid a replica that is taking over, or has done so unheard. */
-  get #mayTakeEpoch(): boolean {
-    return !this.#manual.isPausing && !this.#mayBeReplaced;
-  }
-
-  get #mayBeReplaced(): boolean {
-    const { myself, nowMs, recovery, rejoinEndMs, shardPeers } = this.#view;
-    return myself.isVoter && shardPeers.length > 0 && (recovery !== "done" || nowMs < rejoinEndMs);
   }
 
   /** With `min-sync-replicas`: the records show that `node` gave the claimed slot to this shard. */
@@ -342,8 +393,9 @@ export class Claims {
       const lead = this.#view.leadOf(other);
       if (myself.id < other.id ? lead > 0 : lead < 0) mark("data, not the ID, decides a collision");
       if (lead !== 0) return lead < 0;
-    } else if (this.#mayBeReplaced) {
-      if (myself.id < other.id) mark("a returning primary takes no new epoch");
+    } else if (this.#role.obstacleToClaim(true) !== null) {
+      if (myself.id < other.id && this.#role.mayBeReplaced)
+        mark("a returning primary takes no new epoch");
       return false;
     }
     return myself.id < other.id;

@@ -8,6 +8,10 @@
  * - E2. No node hears of a claim, or of a candidacy, before its epoch is on disk.
  * - E3. A primary whose latest epoch went unheard compares copies before it serves again.
  *
+ * Slots
+ * - S1. A shard claims a slot only after its owner's shard has released it, and under a higher
+ *   epoch than that release (`View.setOwner`). Only an operator overrides that.
+ *
  * Votes
  * - V1. A voter votes once in an epoch, even across a restart: its vote is on disk before it is
  *   sent.

@@ -3,6 +3,7 @@
 import { SLOTS } from "../../limits.ts";
 import { type ClientAddress, NO_CLIENT_ADDRESS } from "../../topology/client-address.ts";
 import {
+  MESSAGE_RELEASE_RULE,
   MESSAGE_ZEROHOP,
   NODE_FAIL,
   NODE_NOFAILOVER,
@@ -90,6 +91,8 @@ export class ClusterNode {
   deniesLease = false;
   /** Likewise, it said that it voted for such a replica, and does not know the outcome. */
   hasOpenVote = false;
+  /** Its last answer had `MESSAGE_CONTESTED`. */
+  contests = false;
   /** When its last message of any kind arrived. */
   heardMs = 0;
   failedMs = 0;
@@ -147,6 +150,11 @@ export class ClusterNode {
     return this.says(MESSAGE_ZEROHOP);
   }
 
+  /** It asks before it claims an imported slot. False until it has been heard. */
+  get hasReleaseRule(): boolean {
+    return this.says(MESSAGE_RELEASE_RULE);
+  }
+
   /** A replica that can be reached and may be elected. */
   get isContender(): boolean {
     return this.isWorking && this.crashedMs === 0 && !this.is(NODE_NOFAILOVER);
@@ -168,6 +176,11 @@ export class ClusterNode {
   get mayBeReplaced(): boolean {
     for (const vote of this.openVotes.values()) if (vote.isOverdue) return true;
     return false;
+  }
+
+  /** Another node of its shard may be taking its slots, or has taken them. */
+  get isContested(): boolean {
+    return this.openVotes.size > 0 || !this.isVoter;
   }
 
   get isPrimary(): boolean {

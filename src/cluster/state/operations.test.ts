@@ -131,7 +131,7 @@ test("a slot that was moved by hand belongs to its new owner everywhere", () => 
   const { a, b, c } = world.named;
   b.must((run) => run.openSlot(0, "importing", a.id));
   a.must((run) => run.openSlot(0, "migrating", b.id));
-  b.must((run) => run.giveSlot(0, b.id, 10));
+  a.must((run) => run.giveSlot(0, b.id, 0));
   world.mustSoon(
     "all know",
     () => world.nodes.every(({ state }) => state.view.slots.ownerOf(0)?.id === b.id),

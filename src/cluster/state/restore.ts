@@ -47,15 +47,16 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
     node.isVolatile = saved.volatileIds?.includes(node.id) === true;
   }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);
-  for (const [slot, id] of saved.imported ?? []) {
-    const from = view.nodes.find(id);
-    // It may have ended long ago.
-    if (from !== null) view.imports.ended(slot, from, Number.NEGATIVE_INFINITY);
+  for (const slot of saved.unclaimed) view.setOwner(slot, view.slots.ownerOf(slot), "unclaimed");
+  for (const [slot, id] of saved.imported) {
+    const source = view.nodes.find(id);
+    if (source !== null && myself.hasSlot(slot)) view.serveUnclaimed(slot, source);
   }
+  if (myself.primary !== null) view.heardMoves = { ...saved.primaryMoves, from: myself.primary };
   view.hasStaleFiles = saved.hasStaleFiles === true;
   view.expendable = saved.expendable ?? [];
-  view.release(
-    saved.released.filter((slot) => !myself.hasSlot(slot) && !view.slots.importing.has(slot)),
+  view.noteOutdated(
+    saved.outdated.filter((slot) => !myself.hasSlot(slot) && !view.slots.importing.has(slot)),
   );
   return view;
 }
@@ -68,7 +69,7 @@ function restoreTies(view: View, line: SavedNode): void {
     view.nodes.attach(node, primary);
     node.shardId = primary.shardId;
   }
-  for (const slot of line.slots) view.slots.assign(slot, node);
+  for (const slot of line.slots) view.setOwner(slot, node, "saved");
   for (const [slot, id] of line.migrating) view.slots.setMigrating(slot, view.nodes.find(id));
   for (const [slot, id] of line.importing) view.slots.setImporting(slot, view.nodes.find(id));
 }

@@ -49,12 +49,12 @@ export class Role {
 
   /** Takes the place of its primary, whose clients it serves once that is durable. */
   takeOver(epoch: number): void {
-    const { myself, slots, host } = this.#view;
+    const { myself, host } = this.#view;
     const old = myself.primary;
     assert(old !== null, "only a replica takes over");
     assert(epoch > 0, "a replica takes over without an epoch");
     this.#view.becamePrimary(myself);
-    slots.moveAll(old, myself);
+    this.#view.moveSlots(old, myself, "failover");
     this.#moveNotices.inherit(old);
     myself.configEpoch = Math.max(myself.configEpoch, epoch);
     this.#view.currentEpoch = Math.max(this.#view.currentEpoch, epoch);
@@ -81,25 +81,35 @@ export class Role {
     });
   }
 
-  /**
-   * Like `claim` under the same epoch, but other shards are told after the operator. The replicas
-   * cannot wait: they would drop the keys of a slot that is neither importing nor claimed.
-   */
-  claimImported(): void {
-    const { host, myself, nodes } = this.#view;
-    const tellOthers = (): void =>
-      this.#announce(nodes.all.filter((node) => node.primary !== myself));
-    this.#view.changed();
-    this.#file.persistClaim(() => {
-      this.#announce(myself.replicas);
-      if (host.whenRerouted === undefined) tellOthers();
-      else host.whenRerouted(tellOthers);
-    });
+  /** Why this node must not claim more slots by itself now, or null. */
+  obstacleToClaim(takesEpoch: boolean): string | null {
+    const { host, slots } = this.#view;
+    // It could outbid a replica that is taking over, or has done so unheard.
+    if (this.#manual.isPausing || this.mayBeReplaced) return "a replica may replace this node";
+    if (!takesEpoch) return null;
+    // A new epoch claims all its slots again, also one that a destination has just claimed.
+    if (host.isHandingSlotsOver?.()) return "this node is handing other slots over";
+    for (const [slot, target] of slots.migrating) {
+      if (target.hasReleaseRule || slots.isReleased(slot)) continue;
+      mark("no new epoch while a destination may claim without asking");
+      return `slot ${slot} is still migrating to node ${target.id}`;
+    }
+    return null;
   }
 
-  /** Lets destinations know that this node has given up their slots: see `imports.ts`. */
-  confirmRelease(destinations: readonly ClusterNode[]): void {
-    if (destinations.length > 0) this.#announce(destinations);
+  get mayBeReplaced(): boolean {
+    const { myself, nowMs, recovery, rejoinEndMs, shardPeers } = this.#view;
+    return myself.isVoter && shardPeers.length > 0 && (recovery !== "done" || nowMs < rejoinEndMs);
+  }
+
+  /**
+   * Stops claiming a slot that is migrating and empty. All nodes must hear that, or after a
+   * failover they would leave the slot with this node.
+   */
+  release(slot: number): void {
+    if (this.#view.slots.isReleased(slot)) return;
+    this.#view.setOwner(slot, this.#view.myself, "unclaimed");
+    this.#announce();
   }
 
   /** Takes an epoch beyond that of any elected replica. None had a majority at `sinceMs`. */
@@ -154,10 +164,10 @@ export class Role {
     });
   }
 
-  #announce(to?: readonly ClusterNode[]): void {
+  #announce(): void {
     if (this.#file.unsavedClaims > 0) return;
     this.#busSender.refresh();
-    this.#busSender.announce(to);
+    this.#busSender.announce();
   }
 
   /** A replica becomes an empty primary of a shard of its own, and stays in the cluster. */
@@ -182,7 +192,7 @@ export class Role {
     }
     this.#manual.end();
     slots.closeAll();
-    slots.moveAll(myself, null);
+    this.#view.moveSlots(myself, null, "operator");
     for (const node of [...nodes.all]) if (node !== myself) this.#view.remove(node);
     nodes.rememberAll();
     myself.shardId = host.newId();

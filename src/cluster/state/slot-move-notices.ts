@@ -4,7 +4,8 @@
  *
  * - its open slots, so that a key-by-key move continues after a failover, and a replica redirects
  *   reads of the keys that have left. A deletion in the stream could overtake the notice, so the
- *   replica confirms it, and SETSLOT MIGRATING waits for that;
+ *   replica saves and confirms it, and SETSLOT MIGRATING waits for that;
+ * - by the notice's header, which slots it has released: see `releases.ts`;
  * - in which slots keys are outdated copies once another shard owns them. The replica keeps this in
  *   nodes.conf, since it may miss a move while it is down;
  * - that it has lost slots. It deletes their keys only when the replicas know, or one that took
@@ -13,22 +14,21 @@
  * A primary keeps its slots and epoch during a manual failover.
  */
 import { mark } from "../../base/mark.ts";
-import { isSlotRange, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
-import type { Header } from "../bus/packet.ts";
+import { isSlotRange, rangesOf, type SlotRange, slotsIn } from "../../base/slot-ranges.ts";
+import { isNodeId } from "../bus/codec.ts";
+import { type Header, NODE_FAIL } from "../bus/packet.ts";
 import type { BusSender } from "./bus-sender.ts";
+import type { ConfigFile } from "./config-file.ts";
 import { type BusLink, type ClusterNode, hasBit } from "./node.ts";
+import type { OpenSlot, OpenSlots } from "./slots.ts";
 import type { View } from "./view.ts";
 
 const VERB = "moves ";
 const CONFIRMATION = "moves-known ";
-/** A replica that takes longer to confirm a notice is not awaited until it confirms again. */
+/** SETSLOT MIGRATING waits this long for a replica, and then not until that confirms again. */
 const CONFIRM_MS = 500;
 
-type OpenSlot = readonly [slot: number, otherId: string];
-
-type Moves = {
-  readonly migrating: readonly OpenSlot[];
-  readonly importing: readonly OpenSlot[];
+type Moves = OpenSlots & {
   readonly expendable: readonly SlotRange[];
   /** Asks for a confirmation. */
   readonly serial?: number | undefined;
@@ -38,8 +38,9 @@ type Moves = {
 type Told = {
   readonly text: string;
   readonly serial: number;
-  /** Null once the replica has missed its time, as those of older versions always do. */
-  confirmed: number | null;
+  confirmed: number;
+  /** It has missed `CONFIRM_MS`, as those of older versions always do. */
+  isSilent: boolean;
 };
 
 type Wait = { readonly serial: number; readonly endMs: number; readonly done: () => void };
@@ -49,18 +50,26 @@ function parseMoves(text: string): Moves | null {
   if (!text.startsWith(VERB)) return null;
   try {
     const moves = JSON.parse(text.slice(VERB.length)) as Moves;
-    const { expendable, importing, migrating, serial } = moves;
+    const { awaited = [], expendable, importing, migrating, serial } = moves;
     const open = [...migrating, ...importing].map(([slot]): SlotRange => [slot, slot]);
-    const isValid = open.every(isSlotRange) && expendable.every(isSlotRange);
-    return isValid ? { expendable, importing, migrating, serial } : null;
+    const hasIds = [...migrating, ...importing].every(([, id]) => isNodeId(id));
+    const isValid = hasIds && [...open, ...expendable].every(isSlotRange);
+    return isValid
+      ? { awaited: awaited.filter(Number.isInteger), expendable, importing, migrating, serial }
+      : null;
   } catch {
     return null;
   }
 }
 
+function hasFailed(node: ClusterNode): boolean {
+  return node.is(NODE_FAIL) || node.crashedMs !== 0;
+}
+
 export class SlotMoveNotices {
   readonly #view: View;
   readonly #busSender: BusSender;
+  readonly #file: ConfigFile;
   /** On a primary: the cached notice, or "" if it must be rebuilt. */
   #text = "";
   /** Rises with each wait for confirmations. */
@@ -69,14 +78,15 @@ export class SlotMoveNotices {
   readonly #waits: Wait[] = [];
   /** On a primary: the replicas that still claim these lost slots for it. */
   readonly #unaware = new Map<ClusterNode, readonly number[]>();
-  /** On a replica. */
-  #heard: { readonly from: ClusterNode; readonly moves: Moves } | null = null;
   /** The slots that this node's shard is migrating, with the IDs of their targets. */
   #leaving: { readonly shardId: string; readonly slots: ReadonlyMap<number, string> } | null = null;
 
-  constructor(view: View, busSender: BusSender) {
+  constructor(view: View, busSender: BusSender, file: ConfigFile) {
+    this.#file = file;
     this.#view = view;
     this.#busSender = busSender;
+    const slots = new Map(view.heardMoves?.migrating);
+    if (slots.size > 0) this.#leaving = { shardId: view.myself.shardId, slots };
   }
 
   /** While this is true, the keys of lost slots must stay. */
@@ -109,7 +119,45 @@ export class SlotMoveNotices {
       then();
       return;
     }
-    this.#waits.push({ serial: ++this.#serial, endMs: nowMs + CONFIRM_MS, done: then });
+    this.#waits.push({ serial: this.ask(), endMs: nowMs + CONFIRM_MS, done: then });
+  }
+
+  /** Has the replicas confirm the outcome of this step. Returns the serial number of that notice. */
+  ask(): number {
+    return ++this.#serial;
+  }
+
+  #unconfirmed(serial: number): ClusterNode[] {
+    const confirmed = ({ outbound }: ClusterNode): number =>
+      (outbound && this.#told.get(outbound))?.confirmed ?? 0;
+    return this.#view.shardPeers.filter((node) => confirmed(node) < serial);
+  }
+
+  /**
+   * What keeps this node from relying on a notice, or null. A replica that has failed or lacks the
+   * rule is skipped. The voters must then have heard this node's epoch, so that they correct it,
+   * and must not have elected it already.
+   */
+  obstacle(serial: number): string | null {
+    const { myself, nodes, unheardEpochMs } = this.#view;
+    const unconfirmed = this.#unconfirmed(serial);
+    const awaited = unconfirmed.find(
+      (node) => !hasFailed(node) && (node.hasReleaseRule || node.heardMs === 0),
+    );
+    if (awaited !== undefined) return `replica ${awaited.id} has not confirmed the move`;
+    if (unconfirmed.length === 0 || !myself.isVoter) return null;
+    const voters = nodes.all.filter((node) => node.isVoter && node.isWorking);
+    if (unheardEpochMs === null) {
+      const isContested = myself.isContested || voters.some(({ contests }) => contests);
+      return isContested ? "a replica may have replaced this node" : null;
+    }
+    for (const node of Number.isFinite(unheardEpochMs) ? voters : [])
+      if (node.confirmedMs <= unheardEpochMs) this.#busSender.ask(node);
+    return "no majority of the primaries has heard this node's epoch";
+  }
+
+  skipsFailed(serial: number): boolean {
+    return this.#view.myself.isVoter && this.#unconfirmed(serial).some(hasFailed);
   }
 
   heard(sender: ClusterNode, header: Header, text: string): void {
@@ -117,12 +165,13 @@ export class SlotMoveNotices {
     const told = sender.outbound && this.#told.get(sender.outbound);
     if (told && text.startsWith(CONFIRMATION)) {
       const serial = Number(text.slice(CONFIRMATION.length));
-      if (serial <= told.serial) told.confirmed = serial;
+      if (serial <= told.serial) Object.assign(told, { confirmed: serial, isSilent: false });
     }
     const moves = sender === view.myself.primary ? parseMoves(text) : null;
     if (moves === null) return;
-    this.#heard = { from: sender, moves };
-    if (String(moves.expendable) !== String(view.expendable)) view.changed();
+    const { awaited, importing, migrating } = moves;
+    view.heardMoves = { awaited, importing, migrating, from: sender };
+    view.changed();
     view.expendable = moves.expendable;
     // The primary may give a slot away before this node hears its new owner's claim.
     const given = [...(this.#leaving?.slots ?? [])].filter(
@@ -132,9 +181,16 @@ export class SlotMoveNotices {
     this.#leaving = { shardId: sender.shardId, slots: new Map([...given, ...moves.migrating]) };
     this.#showLeaving();
     if (moves.serial === undefined) return;
-    const confirm = (): void =>
-      this.#busSender.answer(sender, { kind: "module", text: CONFIRMATION + moves.serial });
-    view.host.whenRerouted?.(confirm);
+    const { inbound } = sender;
+    const confirm = (): void => {
+      if (sender.inbound !== inbound) return;
+      this.#busSender.reply(sender, { kind: "module", text: CONFIRMATION + moves.serial });
+    };
+    const saved = (error: string | null): void => {
+      if (error === null) view.host.whenRerouted?.(confirm);
+    };
+    if (view.slots.claimCount(sender) < sender.slotCount) this.#file.persistMove(saved);
+    else this.#file.persistOrder(saved, true);
   }
 
   /** Marks the slots whose missing keys this replica redirects. They outlast a failover. */
@@ -144,7 +200,7 @@ export class SlotMoveNotices {
     if (myself.isPrimary) {
       const open = [...slots.migrating].map(([slot, { id }]): OpenSlot => [slot, id]);
       this.#leaving = { shardId, slots: new Map(open) };
-    } else if (this.#leaving !== null && this.#heard?.from === primary) {
+    } else if (this.#leaving !== null && this.#view.heardMoves?.from === primary) {
       // The shard's ID is provisional until the primary has announced it.
       this.#leaving = { ...this.#leaving, shardId };
     } else if (this.#leaving?.shardId !== shardId || !primary?.isZeroHop) this.#leaving = null;
@@ -158,17 +214,25 @@ export class SlotMoveNotices {
 
   /** This replica has just taken the place of `old`. */
   inherit(old: ClusterNode): void {
-    const { expendable, host, myself, nodes, slots } = this.#view;
-    const moves = this.#heard?.from === old ? this.#heard.moves : { migrating: [], importing: [] };
-    this.#heard = null;
-    for (const [slot, id] of moves.migrating)
+    const view = this.#view;
+    const { expendable, host, myself, nodes, slots } = view;
+    const heard = view.heardMoves?.from === old ? view.heardMoves : null;
+    view.heardMoves = null;
+    for (const [slot, id] of (heard && this.#leaving?.slots) ?? [])
       if (myself.hasSlot(slot)) slots.setMigrating(slot, nodes.find(id));
-    for (const [slot, id] of moves.importing)
-      if (!myself.hasSlot(slot)) slots.setImporting(slot, nodes.find(id));
+    // Without the destination, this node cannot tell clients where the keys have gone.
+    for (const slot of slots.unclaimedOf(myself))
+      if (!slots.migrating.has(slot)) view.setOwner(slot, null, "heard");
+    for (const [slot, id] of heard?.importing ?? []) {
+      const source = nodes.find(id);
+      if (myself.hasSlot(slot) || source === null) continue;
+      if (heard!.awaited.includes(slot)) view.serveUnclaimed(slot, source);
+      else slots.setImporting(slot, source);
+    }
     const isStray = (slot: number): boolean =>
       !slots.isFree(slot) &&
       slots.ownerOf(slot)!.shardId !== myself.shardId &&
-      !moves.importing.some(([one]) => one === slot);
+      !heard?.importing.some(([one]) => one === slot);
     const strays = slotsIn(expendable).filter(isStray);
     if (strays.length > 0) host.drop(strays);
   }
@@ -204,10 +268,10 @@ export class SlotMoveNotices {
     const { myself, nowMs } = this.#view;
     for (const { outbound } of myself.replicas) {
       const told = outbound && this.#told.get(outbound);
-      if (!told || told.confirmed === null || told.confirmed >= serial) continue;
+      if (!told || told.isSilent || told.confirmed >= serial) continue;
       if (nowMs < endMs) return false;
       mark("a silent replica delays only one SETSLOT");
-      told.confirmed = null;
+      told.isSilent = true;
     }
     return true;
   }
@@ -217,23 +281,27 @@ export class SlotMoveNotices {
     const [text, serial] = [this.#text, this.#serial];
     const told = this.#told.get(link);
     if (told?.text === text && told.serial === serial) return;
-    this.#told.set(link, { text, serial, confirmed: told === undefined ? 0 : told.confirmed });
-    const notice = this.#waits.length > 0 ? JSON.stringify({ ...this.#moves(), serial }) : text;
+    this.#told.set(link, { confirmed: 0, isSilent: false, ...told, text, serial });
+    const isAsking = serial > (told?.serial ?? 0);
+    const notice = isAsking ? JSON.stringify({ ...this.#moves(), serial }) : text;
     this.#busSender.tell(replica, { kind: "module", text: VERB + notice });
   }
 
   #moves(): Moves {
-    const { myself, released, slots } = this.#view;
+    const { myself, outdated, slots } = this.#view;
     const listed = (open: Map<number, ClusterNode>): OpenSlot[] =>
       [...open].map(([slot, other]) => [slot, other.id]);
-    const own = [...slots.ranges()].filter(([, , owner]) => owner === myself);
+    const own = [...slots.ranges()].flatMap(([first, last, owner]): SlotRange[] =>
+      owner === myself ? [[first, last]] : [],
+    );
+    const isAwaited = (slot: number): boolean => slots.awaited.has(slot);
+    const claimed =
+      slots.awaited.size === 0 ? own : rangesOf(slotsIn(own).filter((slot) => !isAwaited(slot)));
     return {
       migrating: listed(slots.migrating),
-      importing: listed(slots.importing),
-      expendable: [
-        ...own.map(([first, last]): SlotRange => [first, last]),
-        ...released.without(slots.importing.keys()),
-      ],
+      importing: [...listed(slots.importing), ...listed(slots.awaited)],
+      awaited: [...slots.awaited.keys()],
+      expendable: [...claimed, ...outdated.without(slots.importing.keys())],
     };
   }
 
@@ -247,5 +315,6 @@ export class SlotMoveNotices {
     };
     for (const [slot, other] of slots.migrating) slots.setMigrating(slot, successorOf(other));
     for (const [slot, other] of slots.importing) slots.setImporting(slot, successorOf(other));
+    for (const [slot, other] of slots.awaited) slots.awaited.set(slot, successorOf(other));
   }
 }

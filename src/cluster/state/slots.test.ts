@@ -19,7 +19,7 @@ test("slots have the owners of a naive model", () => {
       const to = random.chance(0.2) ? null : random.pick(nodes);
       if (random.chance(0.02)) {
         const from = random.pick(nodes);
-        table.moveAll(from, to);
+        for (const slot of table.slotsOf(from)) table.assign(slot, to);
         for (let slot = 0; slot < SLOTS; slot++) if (model[slot] === from) model[slot] = to;
       } else {
         const first = random.below(SLOTS);
@@ -56,8 +56,10 @@ test("a slot that its owner has given up is free, until somebody claims it", () 
   assert.ok(table.isFree(7));
   table.assign(7, a);
   assert.ok(!table.isFree(7));
-  assert.equal(table.noteClaims(a, b.slots), 0);
-  assert.equal(table.noteClaims(a, a.slots), 1);
+  table.noteClaims(a, b.slots);
+  assert.equal(table.claimCount(a), 0);
+  table.noteClaims(a, a.slots);
+  assert.equal(table.claimCount(a), 1);
   assert.ok(!table.isFree(7));
   table.noteClaims(a, b.slots);
   assert.ok(table.isFree(7) && table.ownerOf(7) === a && !hasBit(table.claimsOf(a), 7));

@@ -2,17 +2,27 @@
  * The owner of each slot, and the slots that this node is migrating or importing. Changed slots are
  * recorded, so that the rows of `topology/slot-map.ts` can be updated.
  */
-import { assert } from "../../base/assert.ts";
 import { SLOTS } from "../../limits.ts";
 import { type ClusterNode, setBit, slotsBeyond } from "./node.ts";
 
 export type OwnedRange = readonly [first: number, last: number, owner: ClusterNode];
+
+export type OpenSlot = readonly [slot: number, otherId: string];
+
+export type OpenSlots = {
+  readonly migrating: readonly OpenSlot[];
+  readonly importing: readonly OpenSlot[];
+  /** Those of `importing` that are served already: see `SlotTable.awaited`. */
+  readonly awaited: readonly number[];
+};
 
 export class SlotTable {
   /** Slots that this node gives to another. */
   readonly migrating: Map<number, ClusterNode> = new Map();
   /** Slots that this node takes from another. */
   readonly importing: Map<number, ClusterNode> = new Map();
+  /** Slots that this node serves without a claim, until their source releases them. */
+  readonly awaited: Map<number, ClusterNode> = new Map();
   /** On a replica: slots that its primary gives to another node. */
   readonly leaving: Map<number, ClusterNode> = new Map();
   /** Slots that have changed since `takeChanged`; a slot may be listed twice. */
@@ -23,8 +33,8 @@ export class SlotTable {
    * `indexOf` is `memchr`, and much faster than a plain array's.
    */
   readonly #borders = Buffer.alloc(SLOTS + 1).fill(1, SLOTS);
-  /** Slots that their owner has stopped claiming. It keeps them until another node claims them. */
-  readonly #abandoned = new Set<number>();
+  /** Slots that their owner does not claim. It keeps them until another node claims them. */
+  readonly #unclaimed = new Set<number>();
 
   ownerOf(slot: number): ClusterNode | null {
     return this.#owners[slot] ?? null;
@@ -37,10 +47,11 @@ export class SlotTable {
     return except === null ? changed : changed.filter((slot) => !except.hasSlot(slot));
   }
 
-  /** Gives a slot to a node, or to nobody. */
-  assign(slot: number, node: ClusterNode | null): void {
+  /** Gives a slot to a node, or to nobody. Only `View.setOwner` calls this. */
+  assign(slot: number, node: ClusterNode | null, isClaimed = true): void {
     const old = this.ownerOf(slot);
-    if (this.#abandoned.size > 0) this.#abandoned.delete(slot);
+    if (!isClaimed && node !== null) this.#unclaimed.add(slot);
+    else if (this.#unclaimed.size > 0) this.#unclaimed.delete(slot);
     if (old === node) return;
     if (old !== null) {
       setBit(old.slots, slot, false);
@@ -54,21 +65,14 @@ export class SlotTable {
     owners[slot] = node;
     if (slot > 0) this.#borders[slot] = owners[slot - 1] === node ? 0 : 1;
     if (slot < SLOTS - 1) this.#borders[slot + 1] = owners[slot + 1] === node ? 0 : 1;
-    if (this.migrating.size > 0) this.migrating.delete(slot);
+    this.migrating.delete(slot);
+    this.awaited.delete(slot);
     this.#noteChange(slot);
   }
 
   /** The end of an import changes its slot twice. Only a single row is set without a thread. */
   #noteChange(slot: number): void {
     if (this.#changed.at(-1) !== slot) this.#changed.push(slot);
-  }
-
-  /** Gives all slots of a node to another, or to nobody. Returns them. */
-  moveAll(from: ClusterNode, to: ClusterNode | null): number[] {
-    const slots = this.slotsOf(from);
-    for (const slot of slots) this.assign(slot, to);
-    assert(from.slotCount === 0 || from === to, "the bitmap disagrees with the owners");
-    return slots;
   }
 
   slotsOf(node: ClusterNode): number[] {
@@ -78,23 +82,37 @@ export class SlotTable {
     return slots;
   }
 
-  /** Notes which of its slots a node still claims, and returns their number. */
-  noteClaims(node: ClusterNode, claimed: Uint8Array): number {
-    for (const slot of this.#abandoned) if (node.hasSlot(slot)) this.#abandoned.delete(slot);
-    const abandoned = slotsBeyond(node.slots, claimed);
-    for (const slot of abandoned) this.#abandoned.add(slot);
-    return node.slotCount - abandoned.length;
+  /** Notes which of its slots a node still claims. True if that has changed. */
+  noteClaims(node: ClusterNode, claimed: Uint8Array): boolean {
+    const [before, now] = [this.unclaimedOf(node), slotsBeyond(node.slots, claimed)];
+    for (const slot of before) this.#unclaimed.delete(slot);
+    for (const slot of now) this.#unclaimed.add(slot);
+    return String(before) !== String(now);
+  }
+
+  /** In order. */
+  unclaimedOf(node: ClusterNode): number[] {
+    return [...this.#unclaimed].filter((slot) => node.hasSlot(slot)).sort((a, b) => a - b);
+  }
+
+  claimCount(node: ClusterNode): number {
+    return node.slotCount - this.unclaimedOf(node).length;
   }
 
   /** Whether any node may take this slot, however old its claim is. */
   isFree(slot: number): boolean {
-    return this.ownerOf(slot) === null || this.#abandoned.has(slot);
+    return this.ownerOf(slot) === null || this.#unclaimed.has(slot);
+  }
+
+  /** Whether this node has released a slot, and lists it until it hears the claim. */
+  isReleased(slot: number): boolean {
+    return this.migrating.has(slot) && this.#unclaimed.has(slot);
   }
 
   /** A new bitmap of the slots that a node still claims. */
   claimsOf(node: ClusterNode): Uint8Array {
     const claims = node.slots.slice();
-    for (const slot of this.#abandoned) setBit(claims, slot, false);
+    for (const slot of this.#unclaimed) setBit(claims, slot, false);
     return claims;
   }
 
@@ -124,10 +142,8 @@ export class SlotTable {
 
   /** Closes the slot moves to and from a node that is being removed. */
   closeWith(node: ClusterNode): void {
-    for (const [slot, other] of [...this.migrating])
-      if (other === node) this.setMigrating(slot, null);
-    for (const [slot, other] of [...this.importing])
-      if (other === node) this.setImporting(slot, null);
+    for (const open of [this.migrating, this.importing, this.awaited])
+      for (const [slot, other] of open) if (other === node) this.#setOpen(open, slot, null);
   }
 
   /** The first later slot that has another owner, or SLOTS. */
@@ -141,19 +157,6 @@ export class SlotTable {
       end = this.endOfRun(first);
       const owner = this.ownerOf(first);
       if (owner !== null) yield [first, end - 1, owner];
-    }
-  }
-
-  /** Like `ranges`, but without the slots that their owner has abandoned. */
-  *claimedRanges(): Generator<OwnedRange> {
-    const gaps = [...this.#abandoned].sort((a, b) => b - a);
-    for (let [first, last, owner] of this.ranges()) {
-      while (gaps.length > 0 && gaps.at(-1)! <= last) {
-        const gap = gaps.pop()!;
-        if (first < gap) yield [first, gap - 1, owner];
-        first = gap + 1;
-      }
-      if (first <= last) yield [first, last, owner];
     }
   }
 }

@@ -381,6 +381,19 @@ export class SimNode implements ClusterHost {
     return this.isRunning && mayWrite && !this.isPaused && this.served.has(slot);
   }
 
+  countKeys(_slot: number, counted: (keys: number) => void): void {
+    this.#later(() => counted(0));
+  }
+
+  setKeysAside(_slots: readonly number[], then: () => void): void {
+    this.#later(then);
+  }
+
+  #later(step: () => void): void {
+    const run = this.#run;
+    this.world.after(0, () => run === this.#run && this.state.enter(step));
+  }
+
   drop(slots: readonly number[]): void {
     this.dropped.push(...slots);
   }
