@@ -45,7 +45,49 @@ test("queries and writes keep an index, which then takes its keys along, also af
   assert.deepEqual(await client.keys("*"), ["idle:2"]);
 });
 
-test("an index from the files of 0.12.0 keeps its keys, also after a snapshot", async (t) => {
+test("every command that finds an index is a use, and FT._LIST is none", async (t) => {
+  await using server = await startServer();
+  const client = await connected(t, server.port);
+  const cursors = new Map<string, number>();
+  const uses: Record<string, (name: string, round: number) => [string, ...(string | number)[]]> = {
+    read: (name) => ["FT.CURSOR", "READ", name, cursors.get(name)!],
+    misnamed: (name) => ["FT.CURSOR", "READ", "other", cursors.get(name)!],
+    info: (name) => ["FT.INFO", name],
+    aliases: (name) => ["FT.ALIASLIST", name],
+    alias: (name, round) => ["FT.ALIASADD", `alias${round}`, name],
+    alter: (name, round) => ["FT.ALTER", name, "SCHEMA", "ADD", `n${round}`, "NUMERIC"],
+    listed: () => ["FT._LIST"],
+  };
+  for (const name of Object.keys(uses)) {
+    await client.callAny(...create(name, 100));
+    for (let n = 0; n < 9; n++) await client.hset(`${name}:${n}`, "t", "text");
+    const opened = await client.callAny("FT.AGGREGATE", name, "*", "WITHCURSOR", "COUNT", 1);
+    cursors.set(name, (opened as [unknown, number])[1]);
+  }
+  for (let round = 0; round < 3; round++) {
+    await server.advance(60_000);
+    for (const [name, use] of Object.entries(uses)) await client.callAny(...use(name, round));
+  }
+  await eventually(async () => (await client.exists("listed:0")) === 0);
+  assert.equal(await client.dbsize(), 9 * (cursors.size - 1));
+});
+
+test("any drop by a client deletes the documents, also on a replica", async (t) => {
+  const store = open();
+  const replica = await openReplica((await store.listen()).url);
+  t.after(() => Promise.all([replica.close(), store.close()]));
+  for (const [drop, ...rest] of [["FT.DROPINDEX"], ["FT.DROP", "KEEPDOCS"], ["FT._DROPINDEXIFX"]]) {
+    store.call(...create("visit", 3600));
+    store.hset("visit:1", "t", "private");
+    store.set("visit:2", "no document");
+    store.call(drop!, "visit", ...rest);
+    await store.callAsync("WAIT", 1, 0);
+    for (const one of [store, replica]) assert.deepEqual(one.keys("*"), ["visit:2"], drop);
+  }
+});
+
+/** A folder whose append-only file has these commands. */
+function folderWith(...commands: (string | number)[][]): string {
   const dir = temporaryFolder();
   const log = path.join(dir, "appendonlydir");
   mkdirSync(log);
@@ -53,10 +95,21 @@ test("an index from the files of 0.12.0 keeps its keys, also after a snapshot", 
     path.join(log, "appendonly.aof.manifest"),
     "file appendonly.aof.1.incr.aof seq 1 type i\n",
   );
-  writeFileSync(
-    path.join(log, "appendonly.aof.1.incr.aof"),
-    requestBytes(create("old", 100).map(String)),
-  );
+  const requests = commands.map((words) => requestBytes(words.map(String)));
+  writeFileSync(path.join(log, "appendonly.aof.1.incr.aof"), Buffer.concat(requests));
+  return dir;
+}
+
+test("a drop that 0.13.0 has logged keeps its keys", async (t) => {
+  const stored = create("visit", 100).toSpliced(2, 0, "TEMPORARY", 100);
+  const dir = folderWith(stored, ["HSET", "visit:1", "t", "kept"], ["FT.DROPINDEX", "visit"]);
+  const server = await startServer({ appendonly: true, dir });
+  t.after(() => server.stop().then(() => removeFolder(dir)));
+  assert.deepEqual([server.store!.call("FT._LIST"), server.store!.keys("*")], [[], ["visit:1"]]);
+});
+
+test("an index from the files of 0.12.0 keeps its keys, also after a snapshot", async (t) => {
+  const dir = folderWith(create("old", 100));
   const logged = await startServer({ appendonly: true, dir });
   logged.store!.call(...create("new", 100));
   for (const name of ["old", "new"]) {
@@ -110,4 +163,60 @@ test("an index that spans a cluster goes from every node", async (t) => {
   const left = (): unknown[] => cluster.nodes.flatMap(({ store }) => store.call("FT._LIST"));
   await eventually(() => left().length === 0);
   await eventually(() => cluster.nodes.every(({ store }) => store.dbsize() === 0));
+});
+
+test("a cursor on any primary keeps an index that spans a cluster", async (t) => {
+  const cluster = await startCluster();
+  t.after(() => cluster.stop());
+  const client = await connected(t, cluster.seeds[0]!.port);
+  await client.callAny(...create("wide", 100));
+  for (let n = 0; n < 9; n++) await client.hset(`wide:${n}`, "t", "text");
+  const last = cluster.primaryOf("{a}").store;
+  const opened = await last.callAsync("FT.AGGREGATE", "wide", "*", "WITHCURSOR", "COUNT", 1);
+  for (let round = 0; round < 4; round++) {
+    for (let step = 0; step < 4; step++) await cluster.advance(10_000);
+    await last.callAsync("FT.CURSOR", "READ", "wide", (opened as [unknown, number])[1]);
+  }
+  assert.equal(await client.dbsize(), 9);
+});
+
+for (const way of ["atomically", "key by key"])
+  test(`a node forgets the index of a slot that leaves ${way}, and no key goes with it`, async (t) => {
+    const cluster = await startCluster({ replicas: 1, appendonly: true });
+    t.after(() => cluster.stop());
+    const [home, [replica]] = [cluster.primaryOf("{a}"), cluster.replicasOf("{a}")];
+    const other = cluster.primaryOf("{b}");
+    const slot = home.store.call("CLUSTER", "KEYSLOT", "{a}") as number;
+    const moveByKey = async (from: typeof home, to: typeof home): Promise<void> => {
+      await to.store.callAsync("CLUSTER", "SETSLOT", slot, "IMPORTING", from.id);
+      await from.store.callAsync("CLUSTER", "SETSLOT", slot, "MIGRATING", to.id);
+      await from.store.callAsync("MIGRATE", "127.0.0.1", to.port, "{a}:1", 0, 20_000);
+      for (const { store } of [to, from])
+        await store.callAsync("CLUSTER", "SETSLOT", slot, "NODE", to.id);
+      await cluster.settled();
+    };
+    const indexes = ({ store }: typeof home): number => (store.call("FT._LIST") as []).length;
+    home.store.call(...create("{a}", 100));
+    home.store.hset("{a}:1", "t", "text");
+    await home.store.callAsync("WAIT", 1, 0);
+    if (way === "key by key") await moveByKey(home, other);
+    else await other.store.callAsync("CLUSTER", "MIGRATION", "IMPORT", slot, slot);
+    await eventually(() => indexes(home) + indexes(replica!) === 0);
+    assert.equal(indexes(other), way === "atomically" ? 1 : 0);
+    await moveByKey(other, home);
+    await eventually(() => indexes(other) === 0);
+    await cluster.advance(101_000);
+    assert.equal(home.store.exists("{a}:1"), 1);
+  });
+
+test("a failover keeps an index with a hash tag, even without keys", async (t) => {
+  const cluster = await startCluster({ replicas: 1 });
+  t.after(() => cluster.stop());
+  const [primary, [replica]] = [cluster.primaryOf("{a}"), cluster.replicasOf("{a}")];
+  primary.store.call(...create("{a}", 100));
+  await primary.store.callAsync("WAIT", 1, 0);
+  await replica!.store.callAsync("CLUSTER", "FAILOVER");
+  await eventually(() => cluster.primaryOf("{a}") === replica);
+  await cluster.settled();
+  for (const { store } of [primary, replica!]) assert.deepEqual(store.call("FT._LIST"), ["{a}"]);
 });

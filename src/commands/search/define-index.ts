@@ -42,7 +42,7 @@ import type { Session } from "../core/session.ts";
 import type { CommandMeta, CommandSpec } from "../core/spec.ts";
 import { propagateSelect } from "../server/propagate-databases.ts";
 import { deleteDocuments, KEYS_MIGRATING } from "./delete-documents.ts";
-import { checkPermission, checkPlacement, checkSlot, findIndex } from "./index-access.ts";
+import { checkPermission, checkPlacement, checkSlot, findIndex, ownsKeys } from "./index-access.ts";
 import { UNKNOWN_INDEX, unknownIndex, wordsOfRequest } from "./query-command.ts";
 import { countedList } from "./query-options.ts";
 import { changeEverywhere, type Edited } from "./spanning/agreed-definitions.ts";
@@ -136,11 +136,19 @@ const alter: Edit = (change, all) => {
   return all.map((one) => (one === index ? altered : one));
 };
 
+/**
+ * As in RediSearch, any drop of an index with an idle time deletes its documents, even with
+ * KEEPDOCS. A log names the keys that a drop has deleted, so its drops take none along.
+ */
+function takesKeysAlong({ isApplying, server }: Session, definition: Definition): boolean {
+  return definition.deletesKeys && !isApplying && ownsKeys(server.groups, definition);
+}
+
 const drop: Edit = (change, all) => {
   const { command, isLenient, session, words } = change;
   const reader = new WordReader(words);
   const index = change.find(reader.text("the index"));
-  const deletesKeys =
+  const isAsked =
     command === "ft.drop"
       ? !reader.take("KEEPDOCS") && !reader.take("_FORCEKEEPDOCS")
       : reader.take("DD");
@@ -151,6 +159,7 @@ const drop: Edit = (change, all) => {
   if (index === undefined)
     return isLenient ? all : refuse(unknownIndex(change.words[0]!, session, NOTHING_TO_DROP));
   checkAccess(change, index.definition);
+  const deletesKeys = isAsked || takesKeysAlong(session, index.definition);
   if (deletesKeys) {
     checkPermission(session, command, index.definition, "delete");
     change.deleteKeys(index);
@@ -245,6 +254,9 @@ const restore: Edit = ({ command, session, words }, all) => {
 /** Among the words, of the index or alias that must exist. */
 const placeOfName = (edit: Edit): number => (edit === addAlias || edit === updateAlias ? 1 : 0);
 
+/** The drop of an idle index may be refused for a while, and must not renew the index. */
+const countsAsUse = (edit: Edit, { isLenient }: Call): boolean => edit !== drop || !isLenient;
+
 /** Whether the edit is of the indexes that span the primaries of a cluster. */
 function isForAll(edit: Edit, session: Session, args: Args): boolean {
   if (edit === restore || session.isApplying || !hasOtherPrimaries(session.server)) return false;
@@ -268,14 +280,15 @@ function changeAll(edit: Edit, call: Call, reply: Reply): void {
     return { indexes: edit(change, all), doomed };
   };
   const { session } = call;
-  const { catalog } = session.server.services.indexes;
-  const isUnknown = edit !== create && !catalog.find(call.words[placeOfName(edit)]!);
+  const { catalog, temporary } = session.server.services.indexes;
+  const own = edit === create ? null : catalog.find(call.words[placeOfName(edit)]!);
+  if (own && countsAsUse(edit, call)) temporary.useLocally(own.definition);
   function* run(caller: Caller): Flow<typeof replyOk> {
     try {
       yield* changeEverywhere(caller, apply);
     } catch (error) {
       // No index can span a cluster with such a node, so the name is unknown everywhere.
-      if (error instanceof NodeRefusal && error.isUnsupported && isUnknown) apply([]);
+      if (error instanceof NodeRefusal && error.isUnsupported && own === undefined) apply([]);
       else throw error;
     }
     return replyOk;
@@ -308,7 +321,7 @@ function changeOwn(edit: Edit, call: Call): void {
   if (isReplica && config.flag("replica-read-only")) refuse(READONLY);
   const change: Change = {
     ...call,
-    find: (name) => findIndex(session, name, "define"),
+    find: (name) => findIndex(session, name, "define", countsAsUse(edit, call)),
     checkPlace: (definition) => checkPlacement(session, definition, "define"),
     deleteKeys: (index) => deleteOwnKeys(call, index),
     logDrop: ({ definition }) =>
@@ -391,14 +404,14 @@ export const DEFINING_COMMANDS: readonly CommandSpec[] = [
   }),
   ...twins(drop, "FT._DROPINDEXIFX", {
     name: "FT.DROPINDEX",
-    summary: "Deletes an index, and with DD its documents.",
+    summary: "Deletes an index, and with DD, or if it is TEMPORARY, its documents.",
     complexity: "O(N) for N indexes; with DD, for N keys.",
     categories: ["dangerous"],
     args: [str("index"), opt(token("DD"))],
   }),
   command(drop, {
     name: "FT.DROP",
-    summary: "Deletes an index and, without KEEPDOCS, its documents.",
+    summary: "Deletes an index and its documents. KEEPDOCS keeps them, unless it is TEMPORARY.",
     complexity: "O(N) for N keys; with KEEPDOCS, for N indexes.",
     deprecated: { since: "8.0.0", replacedBy: "`FT.DROPINDEX`" },
     categories: ["dangerous"],

@@ -1,4 +1,4 @@
-/** Deletes an index's documents, for FT.DROP and the DD of FT.DROPINDEX. */
+/** Deletes an index's documents, when it is dropped. */
 import { keySlot } from "../../base/crc16.ts";
 import { KeyArgs } from "../../keyspace/key-args.ts";
 import type { Index } from "../../search/definitions/index-catalog.ts";

@@ -60,12 +60,15 @@ export function useCursor(
   id: number,
   reader: WordReader,
 ): Batch | null {
-  const { catalog, cursors } = caller.server.services.indexes;
+  const { catalog, cursors, temporary } = caller.server.services.indexes;
   const missing = missingCursor(verb);
   const count = verb === "READ" && reader.take("COUNT") ? reader.integer("COUNT") || null : null;
   const { index: name } = cursors.describe(id) ?? refuse(missing);
   const index = name === null ? undefined : catalog.named(name);
-  if (index !== undefined) checkPermission(caller, "ft.cursor", index.definition, "read");
+  if (index !== undefined) {
+    temporary.useLocally(index.definition);
+    checkPermission(caller, "ft.cursor", index.definition, "read");
+  }
   if (verb === "DEL" || index === undefined) cursors.delete(id);
   if (verb === "DEL") return null;
   if (index === undefined) refuse("The index was dropped while the cursor was idle");

@@ -23,8 +23,15 @@ const SPREAD = "ERR the keys of the index could lie on several primaries";
 const MOVING = "TRYAGAIN The keys of the index are being migrated";
 
 /** By name or alias. An unknown name with a hash tag leads to the node that owns the tag. */
-export function findIndex(session: Session, name: string, use: Use): Index | undefined {
-  const index = session.server.services.indexes.catalog.find(name);
+export function findIndex(
+  session: Session,
+  name: string,
+  use: Use,
+  restartsIdleTime = true,
+): Index | undefined {
+  const { catalog, temporary } = session.server.services.indexes;
+  const index = catalog.find(name);
+  if (index !== undefined && restartsIdleTime) temporary.useLocally(index.definition);
   const isRouted = taggedSlot(name) >= 0 || Boolean(session.server.cluster?.former);
   if (index === undefined && isRouted) checkSlot(session, Math.max(taggedSlot(name), 0), use);
   return index;
@@ -88,9 +95,9 @@ function checkAllSlots(session: Session, cluster: ClusterMap): void {
   complete.set(cluster, generation);
 }
 
-/** Whether this member of a quorum owns all keys of the index. */
-export function ownsKeys(groups: GroupMap, definition: Definition): boolean {
-  return !groups.isDivided || attempt(() => groups.isOwn(groupOf(groups, definition))) === true;
+/** False on a member of a quorum that does not own all keys of the index. */
+export function ownsKeys(groups: GroupMap | null, definition: Definition): boolean {
+  return !groups?.isDivided || attempt(() => groups.isOwn(groupOf(groups, definition))) === true;
 }
 
 function groupOf(groups: GroupMap, { prefixes }: Definition): number {

@@ -278,7 +278,7 @@ export class Indexes implements IndexHooks {
     for (let found = this.catalog.prefixes.find(source, start, end); found; found = found.parent) {
       for (const index of found.indexes) {
         const head = this.headOf(shard, index);
-        this.temporary.write(index.definition);
+        this.temporary.useLocally(index.definition);
         if (head !== 0) this.update(shard, head, index, latin1(source, start, end), change);
       }
     }

@@ -1,5 +1,5 @@
 /**
- * When each index with an idle time was last searched or written to. The times lie beside the
+ * When each index with an idle time was last used. The times lie beside the
  * catalog in its side table, two rows for each such index, so that all threads share them. They are
  * not saved: a start or a promotion counts as a use.
  */
@@ -9,8 +9,8 @@ import { rangeOf, SIDE_INDEXES, type SideTables } from "../../keyspace/tables/si
 import type { Definition } from "../definitions/definition.ts";
 import type { CatalogChange, NamedIndex } from "../definitions/index-catalog.ts";
 
-/** Every write is a use too. */
-type Use = "used" | "written";
+/** "local" is a use that the other primaries of a cluster do not see. It counts as "used" too. */
+type Use = "used" | "local";
 
 /** A row holds Unix time in this unit. It wraps around, so only differences count. */
 const UNIT_MS = 100;
@@ -22,7 +22,7 @@ export class TemporaryIndexes {
   /** The last time that this thread has noted for each, so that most uses take no lock. */
   private readonly noted = {
     used: new WeakMap<Definition, number>(),
-    written: new WeakMap<Definition, number>(),
+    local: new WeakMap<Definition, number>(),
   };
 
   constructor(tables: SideTables, unixMs: () => number) {
@@ -38,10 +38,10 @@ export class TemporaryIndexes {
     if (definition.idleSeconds > 0) this.note("used", definition);
   }
 
-  write(definition: Definition): void {
+  useLocally(definition: Definition): void {
     if (definition.idleSeconds === 0) return;
     this.note("used", definition);
-    this.note("written", definition);
+    this.note("local", definition);
   }
 
   private note(use: Use, definition: Definition): void {
@@ -54,11 +54,11 @@ export class TemporaryIndexes {
     tables.unlock();
   }
 
-  /** A number that changes with the index's writes; 0 before the first. */
-  lastWrite({ name }: Definition): number {
+  /** A number that changes with the index's local uses; 0 before the first. */
+  lastLocalUse({ name }: Definition): number {
     const { tables } = this;
     tables.lock();
-    const p = this.rowOf("written", name);
+    const p = this.rowOf("local", name);
     const time = p === 0 ? 0 : tables.numberOf(p);
     tables.unlock();
     return time;
@@ -69,7 +69,7 @@ export class TemporaryIndexes {
     const { tables } = this;
     const names = new Set(temporaryOf(added).map(({ name }) => name));
     tables.lock();
-    for (const use of ["used", "written"] as const) {
+    for (const use of ["used", "local"] as const) {
       for (const { name } of temporaryOf(removed)) {
         const p = names.has(name) ? 0 : this.rowOf(use, name);
         if (p !== 0) tables.remove(SIDE_INDEXES, p);

@@ -13,6 +13,7 @@ import type { ThreadContext } from "../context.ts";
 import type { Barrier } from "../dispatch/barrier.ts";
 import { LOADING } from "../dispatch/gate.ts";
 import { type DropHost, dropKeys } from "../drop-keys.ts";
+import { forgetLostIndexes } from "./lost-indexes.ts";
 
 /** A range of slots with the same entry (`row`) in the slot table. `end` is exclusive. */
 export type RowRun = { readonly first: number; end: number; readonly row: number };
@@ -141,6 +142,7 @@ export class ShardJobs {
       context.replication.primary === null && choice.hasSlot(slot);
     dropKeys(context.store, { ...choice, hasSlot }, host, () => {
       this.emptying.delete(choice);
+      forgetLostIndexes(context, host);
       done(0);
     });
   }
@@ -152,6 +154,7 @@ export class ShardJobs {
       this.host.after(RETRY_MS, () => this.goOn());
       return;
     }
+    forgetLostIndexes(this.context, this.host);
     this.tasks.shift()!.done(this.keys);
     this.begin();
   }

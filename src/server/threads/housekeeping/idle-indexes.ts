@@ -1,5 +1,4 @@
 /** Drops each search index that has outlived its idle time, with an ordinary command. */
-import { ownsKeys } from "../../../commands/search/index-access.ts";
 import type { Definition } from "../../../search/definitions/definition.ts";
 import { PRIMARY_GROUP } from "../../../topology/group-map.ts";
 import type { ThreadContext } from "../../context.ts";
@@ -13,8 +12,8 @@ export class IdleIndexes {
   private readonly context: ThreadContext;
   private readonly calls: OwnCalls;
   private dueMs = 0;
-  /** For an index that spans a cluster: the last write that was passed on, and when. */
-  private readonly told = new WeakMap<Definition, { write: number; atMs: number }>();
+  /** For an index that spans a cluster: the last local use that was passed on, and when. */
+  private readonly told = new WeakMap<Definition, { use: number; atMs: number }>();
 
   constructor(context: ThreadContext, calls: OwnCalls) {
     this.context = context;
@@ -23,7 +22,7 @@ export class IdleIndexes {
 
   /** For the housekeeping of one thread. */
   tick(): void {
-    const { groups, services, store } = this.context;
+    const { services, store } = this.context;
     const { catalog, temporary } = services.indexes;
     const nowMs = store.clock.monotonicMs();
     if (nowMs < this.dueMs) return;
@@ -36,25 +35,24 @@ export class IdleIndexes {
       }
       // Another node sees uses that this one does not, so the time begins when this one takes over.
       temporary.use(definition);
-      this.passOnWrites(definition, nowMs);
+      this.passOnUses(definition, nowMs);
     }
     if (idlest === undefined) return;
     this.dueMs = nowMs + RETRY_MS;
-    const deletesKeys = idlest.deletesKeys && (groups === null || ownsKeys(groups, idlest));
-    const words = ["FT._DROPINDEXIFX", idlest.name, ...(deletesKeys ? ["DD"] : [])];
+    const words = ["FT._DROPINDEXIFX", idlest.name];
     this.calls.send({ database: 0, words }, (error) => {
       if (error === null) this.dueMs = 0;
     });
   }
 
-  /** The owner of slot 0 learns of another primary's writes by a query, thrice in an idle time. */
-  private passOnWrites(definition: Definition, nowMs: number): void {
+  /** The owner of slot 0 learns of another primary's uses by a query, thrice in an idle time. */
+  private passOnUses(definition: Definition, nowMs: number): void {
     const { cluster, replication, services } = this.context;
     if (cluster === null || definition.slot >= 0 || replication.primary !== null) return;
-    const { atMs, write: told } = this.told.get(definition) ?? { write: 0, atMs: -Infinity };
-    const write = services.indexes.temporary.lastWrite(definition);
-    if (write === told || nowMs - atMs < (1000 * definition.idleSeconds) / 3) return;
-    this.told.set(definition, { write, atMs: nowMs });
+    const { atMs, use: told } = this.told.get(definition) ?? { use: 0, atMs: -Infinity };
+    const use = services.indexes.temporary.lastLocalUse(definition);
+    if (use === told || nowMs - atMs < (1000 * definition.idleSeconds) / 3) return;
+    this.told.set(definition, { use, atMs: nowMs });
     const words = ["FT.SEARCH", definition.name, "*", "LIMIT", "0", "0"];
     this.calls.send({ database: 0, words }, (error) => {
       if (error !== null) this.told.delete(definition);
