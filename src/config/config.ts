@@ -117,6 +117,8 @@ export class Config {
   target: Target | null = null;
   /** The version of Redis that INFO, HELLO and scripts show. */
   redisVersion = "";
+  /** `reported-redis-version` or `target` has set that version. */
+  isVersionChosen = false;
   /** The Redis whose error texts search has, and the one that a snapshot names as its writer. */
   errorsVersion: string = FORMATS_VERSION;
   snapshotVersion: string = FORMATS_VERSION;
@@ -355,8 +357,9 @@ export class Config {
     this.target = parseTarget(this.text("target"));
     const shown = this.#hasOwnVersion ? null : this.target;
     this.redisVersion = (shown && redisVersionOf(shown)) ?? this.text("reported-redis-version");
-    const isChosen = this.#hasOwnVersion || (shown !== null && redisVersionOf(shown) !== undefined);
-    this.errorsVersion = isChosen ? this.redisVersion : FORMATS_VERSION;
+    this.isVersionChosen =
+      this.#hasOwnVersion || (shown !== null && redisVersionOf(shown) !== undefined);
+    this.errorsVersion = this.isVersionChosen ? this.redisVersion : FORMATS_VERSION;
     this.snapshotVersion = this.#hasOwnVersion ? this.redisVersion : FORMATS_VERSION;
     this.valkeyVersion = shown === null ? undefined : valkeyVersionOf(shown);
   }

@@ -141,6 +141,23 @@ describe("a slot move", needsOurs(), () => {
     await untilStatus(nodes[1], /"canceled"/);
   });
 
+  test("is cancelled with the reason if the source refuses the login or the copy", async (t) => {
+    const [source, dest] = (await cluster(t, {}, {})) as [Server, Server];
+    const admin = await source.connect();
+    await say(admin, "ACL", "SETUSER", "partly", "on", ">pw", "+@all", "-psync");
+    await say(admin, "CONFIG", "SET", "requirepass", "secret");
+    for (const [login, reason] of [
+      ["masteruser default", "NOAUTH.*masterauth"],
+      ["masterauth wrong", "WRONGPASS.*masterauth"],
+      ["masteruser partly masterauth pw", "NOPERM.*psync"],
+    ]) {
+      await ask(dest, `CONFIG SET ${login}`);
+      const id = await ask(dest, IMPORT);
+      await untilStatus(dest, new RegExp(`${id}[^\\]]*"canceled"[^\\]]*${reason}`));
+    }
+    assert.equal(await figure(admin, "db0").then((line) => line.split(",")[0]), `keys=${KEYS}`);
+  });
+
   test("names the rule that the replication user lacks, and the tool goes key by key", async (t) => {
     const nodes = await cluster(t, {}, {});
     const [source, dest] = nodes as [Server, Server];
@@ -149,8 +166,7 @@ describe("a slot move", needsOurs(), () => {
       await ask(node, "CONFIG SET masteruser repl masterauth pw");
     }
     await ask(dest, IMPORT);
-    await untilStatus(dest, /NOPERM.*\+cluster\|syncslots/);
-    await ask(dest, "CLUSTER MIGRATION CANCEL ALL");
+    await untilStatus(dest, /"canceled".*NOPERM.*\+cluster\|syncslots/);
     const words = ["reshard", addressOf(source), "--to", addressOf(dest), "--slots", "3300"];
     const { code, stderr, stdout } = await runZeroHop(["cluster", ...words, "--yes"]);
     assert.equal(code, 0, stdout + stderr);

@@ -112,6 +112,8 @@ export class ClusterNode {
   hasReportedRank = false;
   /** Its last message had `MESSAGE_VOLATILE`. */
   isVolatile = false;
+  /** Its last message, perhaps before this start, was not one of ZeroHop. */
+  isForeign = false;
   /** For this node's stopped primary: when each voter said that this node has its last write. */
   readonly vouchers: Map<ClusterNode, number> = new Map();
   /** This node's last vote for one of its replicas. */

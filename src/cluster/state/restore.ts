@@ -44,6 +44,7 @@ export function restoreView(host: ClusterHost, saved: SavedCluster): View {
   for (const node of nodes) {
     node.stop = saved.stops?.get(node.id) ?? null;
     node.isSavedAsStopped = node.stop?.isLatest === true;
+    node.isForeign = saved.foreignIds?.includes(node.id) === true;
     node.isVolatile = saved.volatileIds?.includes(node.id) === true;
   }
   for (const entry of saved.shardEntries ?? []) view.shardEntries.set(entry.shard, entry);

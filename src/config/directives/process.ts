@@ -65,7 +65,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     default: REDIS_VERSION,
     set: "fixed",
     summary:
-      "The version of Redis that INFO, HELLO and scripts show, for clients that choose features by it. Unless it is set, `target` decides.",
+      "The version of Redis that INFO, HELLO and scripts show, for clients that choose features by it. Unless it is set, `target` decides, and the INFO of a cluster node shows 8.2.0 if it cannot move slots atomically.",
     differs: "ZeroHop only.",
   },
   {

@@ -1,6 +1,8 @@
 /** INFO's Server section: which process this is, and how it was started. */
 
 import { oneLine } from "../../../protocol/errors.ts";
+import { KEY_BY_KEY_VERSION } from "../../../version.ts";
+import type { Server } from "../../core/session.ts";
 import { family, field, idle, type Section } from "./section.ts";
 import type { InfoView } from "./view.ts";
 
@@ -36,6 +38,17 @@ function ownerLines(view: InfoView): string[] {
   return lines;
 }
 
+/**
+ * `redis-cli --cluster` moves slots atomically if every node reports 8.4 or later. Such a move
+ * needs ZeroHop at both ends, and a login.
+ */
+function reportedVersion({ cluster, config, services }: Server): string {
+  if (cluster === null || config.isVersionChosen) return config.redisVersion;
+  const lacksLogin = !services.users.initial.isOpen && config.text("masterauth") === "";
+  const isMixed = cluster.nodes.some(({ isForeign, primary }) => isForeign && primary < 0);
+  return lacksLogin || isMixed ? KEY_BY_KEY_VERSION : config.redisVersion;
+}
+
 export const SERVER: Section = {
   title: "Server",
   names: ["server"],
@@ -44,8 +57,8 @@ export const SERVER: Section = {
   entries: [
     field(
       "redis_version",
-      "The Redis that this server answers as.",
-      ({ server }) => server.config.redisVersion,
+      "The Redis that this server answers as. A cluster node that cannot move slots atomically reports 8.2.0.",
+      ({ server }) => reportedVersion(server),
     ),
     family("server_name, valkey_version", "Only if `target` names Valkey.", ({ server }) => {
       const version = server.config.valkeyVersion;
