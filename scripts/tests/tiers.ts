@@ -36,7 +36,8 @@ const WHOLE: readonly string[] = "client embed http mixed operator owners snapsh
 const MAIN: readonly string[] = [
   ...["persistence/append-only", "replication/primary", "replication/readers"],
   ...["cluster/failover", "quorum/elections"],
-  ...["threads/threads", "threads/moves", "links/contract", "process/package"],
+  ...["threads/threads", "threads/moves", "threads/library-state"],
+  ...["links/contract", "process/package"],
   ...["lua/scripts", "differential/protocol", "differential/array", "differential/vector-set"],
   ...["search/small-answers", "clients/search", "probabilistic/properties"],
   ...["values/values-by-paths", "values/json-pieces"],

@@ -2,25 +2,31 @@
 import type { Args } from "../base/args.ts";
 import { REPLY_BYTES_MAX } from "../limits.ts";
 import type { Reply } from "../protocol/reply.ts";
-import { DONE } from "../server/dispatch/outcome.ts";
+import { DONE, FORWARDED } from "../server/dispatch/outcome.ts";
 import type { ServerThread } from "../server/threads/server-thread.ts";
 import type { StoreSession } from "./session.ts";
 
-/** A caller cannot be parked, so the command is retried. `beforeRetry` may wait, or throw. */
+/**
+ * A caller cannot be parked, so the command is retried. `beforeRetry` may wait, or throw. Returns
+ * true if another thread runs the command, and the session is held for its reply.
+ */
 export function executeDirect(
   { context: { store }, dispatcher }: ServerThread,
   session: StoreSession,
   args: Args,
   reply: Reply,
   beforeRetry: ((retries: number) => void) | null,
-): void {
+): boolean {
   let retries = 0;
   for (; ; retries++) {
     store.touches = !session.noTouch;
     reply.proto = 3;
     reply.limit = REPLY_BYTES_MAX;
-    if (dispatcher.execute(session, args, reply) === DONE) break;
+    const outcome = dispatcher.execute(session, args, reply);
+    if (outcome === FORWARDED) return true;
+    if (outcome === DONE) break;
     beforeRetry?.(retries);
   }
   if (retries > 0) store.blockCopy.finish();
+  return false;
 }

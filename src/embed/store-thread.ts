@@ -52,6 +52,8 @@ import { StoreWaiting, throwIfBroken } from "./waiting.ts";
 
 /** Attention word of a handle that must look before its next call. */
 const LOOK: number = Number.NaN;
+const LIBRARY_CLOSED =
+  "MISCONF The library may keep state, which was in the handle that made this store: that is closed";
 const STACK_OVERFLOW = "Maximum call stack size exceeded";
 /** Calls after which the statistics are brought up to date. */
 const COUNT_EVERY = 1024;
@@ -189,8 +191,8 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     // The last call was cut off before it read its reply.
     if (reply.length !== 0) reply.discard();
     reply.errors = 0;
-    this.execute(session, args);
-    if (reply.errors !== 0) this.relieve(session, args);
+    if (this.execute(session, args)) this.node.awaitLibrary(session);
+    else if (reply.errors !== 0) this.relieve(session, args);
     server.dispatcher.memory.release();
     if (server.registry.hasTurnHooks) this.work(() => server.registry.afterTurn());
     if (reply.isOverflown) this.overflown();
@@ -208,14 +210,17 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     throw new StoreError(error);
   }
 
-  private execute(session: StoreSession, args: Args): void {
+  /** True if the call has gone to the first handle. */
+  private execute(session: StoreSession, args: Args): boolean {
     const { words } = this.members;
     if (words[this.busyAt] !== 0) this.failIfCutOff();
     this.waiting.begin();
     words[this.busyAt] = 1;
     try {
       // Each wait for a lock checks that its owner is alive, so a retry needs no further pause.
-      executeDirect(this.server, session, args, this.reply, null);
+      const isForwarded = executeDirect(this.server, session, args, this.reply, null);
+      words[this.busyAt] = 0;
+      return isForwarded;
     } catch (error) {
       this.server.context.store.isTimeless = false;
       // No calls: after a stack overflow there may be no room for one, and other threads must know.
@@ -226,7 +231,6 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
       }
       throw this.failed(error);
     }
-    words[this.busyAt] = 0;
   }
 
   /**
@@ -252,7 +256,7 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     throwIfBroken(control, this.fault);
     reply.truncate(0);
     reply.errors = 0;
-    this.execute(session, args);
+    if (this.execute(session, args)) this.node.awaitLibrary(session);
   }
 
   private overflown(): never {
@@ -373,6 +377,10 @@ export class StoreThread extends GuestHost implements CallHost, ThreadHost {
     reapEnded(this.reaper);
     throwIfBroken(this.control);
     this.node.endOrphanedJournal();
+  }
+
+  firstThreadAbsence(): string | null {
+    return this.members.creator === "gone" ? LIBRARY_CLOSED : null;
   }
 
   canLog(): boolean {

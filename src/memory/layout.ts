@@ -146,8 +146,6 @@ export const H_SCRIPTS = 148;
 export const H_SCRIPT_BYTES = 159;
 /** Incremented by every change of the function libraries. */
 export const H_LIBRARIES = 149;
-/** The number of libraries that keep state: see script/library-state.ts. */
-export const H_STATEFUL_LIBRARIES = 19;
 /** While libraries change in several steps: their former number plus 1, and that of functions. */
 export const H_FORMER_LIBRARIES = 14;
 export const H_FORMER_FUNCTIONS = 15;

@@ -16,6 +16,7 @@
  *   992 8 i32: see `ClientCounts`   1024 3 f64: see `ClientTotals`
  *   1048 i32 index in TRACKING      1052 i32 row and f64 id of its redirect target; id 0 none
  *   1064 2 i32 of `client-moves.ts`, which also marks a moving client in the first word
+ *   1072 i32 the ticket of its forwarded call: odd until a thread has taken or withdrawn that
  *
  * A reader may see a row in the middle of a change; it checks the id before and after.
  */
@@ -79,6 +80,7 @@ const TOTALS_AT = 1024;
 const TOTALS = 3;
 const TRACKING_AT = 1048;
 const MOVE_AT = 1064;
+const CALL_AT = 1072;
 /** Tracking modes: off, keys read, keys read with NOLOOP, or prefixes. */
 const TRACKING = [null, "keys", "noloop", "prefixes"] as const;
 /** Counts saturate at this value. */
@@ -530,6 +532,20 @@ export class ClientTable {
 
   isKilled(row: number, id: number): boolean {
     return this.i32[this.word(row) + 1] === (id | 0);
+  }
+
+  /** Returns the ticket for a call that another thread may take. The count outlasts the client. */
+  offerCall(row: number): number {
+    const at = this.word(row) + (CALL_AT >> 2);
+    const ticket = (Atomics.load(this.i32, at) + 1) | 1;
+    Atomics.store(this.i32, at, ticket);
+    return ticket;
+  }
+
+  /** Takes or withdraws a call. Only one thread gets true. */
+  endCallOffer(row: number, ticket: number): boolean {
+    const at = this.word(row) + (CALL_AT >> 2);
+    return Atomics.compareExchange(this.i32, at, ticket, ticket + 1) === ticket;
   }
 
   /** The ticket that `setBlocked` gives next. */

@@ -24,7 +24,9 @@ export const EVENT_CHANGES = 4;
 /** The finished reply to a blocked command, from another thread or from the client's own. */
 export const EVENT_SERVED = 5;
 export const EVENT_SERVED_HERE = 6;
-const KINDS = 7;
+/** The place of a forwarded call's reply, which comes by mail. */
+export const EVENT_CALL_RUNS = 7;
+const KINDS = 8;
 
 /** A command that has collected this much commits it, so that it cannot fill the thread's heap. */
 const PENDING_BYTES_MAX = 4 << 20;

@@ -142,10 +142,6 @@ export class Tracking implements TrackingHost, ChangeTracker {
     this.tell(id, row, invalidationOf([args.text(i)]));
   }
 
-  invalidateAllFor({ id, row }: TrackingClient): void {
-    this.tell(id, row, invalidationOf(null));
-  }
-
   evictExcess(): void {
     const { store, tryShard } = this.parts;
     const began = store.clock.monotonicMs();

@@ -13,12 +13,7 @@ import {
   SIDE_LIBRARIES,
   type SideTables,
 } from "../keyspace/tables/side-table.ts";
-import {
-  H_FORMER_FUNCTIONS,
-  H_FORMER_LIBRARIES,
-  H_LIBRARIES,
-  H_STATEFUL_LIBRARIES,
-} from "../memory/layout.ts";
+import { H_FORMER_FUNCTIONS, H_FORMER_LIBRARIES, H_LIBRARIES } from "../memory/layout.ts";
 import { dataErrorAbout } from "../protocol/data-errors.ts";
 import { OOM } from "../protocol/errors.ts";
 import type { ThreadContext } from "../server/context.ts";
@@ -44,8 +39,6 @@ export class Libraries implements FunctionsHost {
   private readonly known: Map<string, Library> = new Map();
   /** By name in lower case. */
   private readonly functions: Map<string, Found> = new Map();
-  /** The names of those that keep state. */
-  private readonly stateful: Set<string> = new Set();
   /** `H_LIBRARIES` when they were looked at last. No count equals the first value. */
   private seen: number = Number.NaN;
   /** Calls of `beginChanges` that have not ended. */
@@ -129,7 +122,6 @@ export class Libraries implements FunctionsHost {
   private remember(library: Library): void {
     this.forget(library.name);
     this.known.set(library.name, library);
-    if (library.functions[0]?.keepsState) this.stateful.add(library.name);
     for (const one of library.functions) {
       this.functions.set(one.name.toLowerCase(), { library: library.name, one });
     }
@@ -142,7 +134,6 @@ export class Libraries implements FunctionsHost {
       if (this.functions.get(key)?.library === library) this.functions.delete(key);
     }
     this.known.delete(library);
-    this.stateful.delete(library);
   }
 
   /** Adds a library. Its name, or the error. */
@@ -227,13 +218,7 @@ export class Libraries implements FunctionsHost {
     this.changed(isDone);
     tables.unlock();
     if (isDone) for (const library of libraries) this.remember(library);
-    this.publishStateful();
     return isDone ? null : OOM;
-  }
-
-  private publishStateful(): void {
-    this.all();
-    Atomics.store(this.control, H_STATEFUL_LIBRARIES, this.stateful.size);
   }
 
   /** Holding the side lock. With `isApplied`, the caller updates `known`, which spares a refresh. */
@@ -253,7 +238,6 @@ export class Libraries implements FunctionsHost {
       this.forget(name);
     }
     tables.unlock();
-    if (p !== 0) this.publishStateful();
     return p !== 0;
   }
 
@@ -280,6 +264,5 @@ export class Libraries implements FunctionsHost {
     tables.clear(SIDE_DELETED_LIBRARIES);
     this.changed(false);
     tables.unlock();
-    this.publishStateful();
   }
 }

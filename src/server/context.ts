@@ -209,9 +209,11 @@ export class ThreadContext implements Server {
   keepingRows(run: () => void): void {
     const { ownerPort } = this;
     const { proto } = this.reply;
+    const { isInCluster } = this.store;
     run();
     this.reply.proto = proto;
     this.countFor(ownerPort);
+    this.store.isInCluster = isInCluster;
   }
 
   /** The rows that this thread writes. */

@@ -15,7 +15,7 @@ export type Script = {
   readonly isConfined?: boolean;
   /** The script also touches any keys that its declared keys have links to. */
   readonly followsLinks?: boolean;
-  /** Its library may change its own variables, so only the first thread runs it for clients. */
+  /** Its library may change its own variables, so only the first thread runs it. */
   readonly keepsState?: boolean;
   /** Null for a script that declares no flags, and so runs under the legacy rules. */
   readonly flags: ReadonlySet<string> | null;

@@ -90,6 +90,11 @@ export class RespClient {
     });
   }
 
+  /** For a socket that is connected already, as over TLS. */
+  static over(socket: net.Socket): RespClient {
+    return new RespClient(socket);
+  }
+
   get isClosed(): boolean {
     return this.#failure !== undefined;
   }

@@ -103,6 +103,7 @@ export const CLIENT_TRACKING: CommandSpec = {
   complexity: "O(1), plus a check of the prefixes against each other.",
   summary: "Turns invalidation messages for client-side caching on or off.",
   flags: ["noscript", "loading", "stale"],
+  traits: { tiesToThread: true },
   args: [
     oneOf("status", token("ON"), token("OFF")),
     opt(token("REDIRECT", int("client-id"))),

@@ -96,8 +96,6 @@ export type Session = {
   hold(): (write: (reply: Reply) => void) => void;
   /** Adds a listening client's pending pushes to its replies. */
   writeEvents?(reply: Reply): void;
-  /** For a connection: see `server/session/first-thread.ts`. */
-  moveToFirstThread?(): Whereabouts;
   /** Set for a connection, which the remedies for a shortage of memory apply to. */
   readonly isConnection?: true;
   /** The client connected to `sentinel-port`. */
@@ -164,9 +162,6 @@ export type Block = {
   /** Called when the wait ends, for any reason. */
   ended?(): void;
 };
-
-/** The request may run here; it must be parked until its session has moved; or that cannot move. */
-export type Whereabouts = "settled" | "moving" | "tied";
 
 /** Work that needs a shard's lock, and found it busy. */
 export type LeftOver = { readonly shard: number; run(): void };

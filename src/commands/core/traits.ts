@@ -26,6 +26,8 @@ export type Traits = {
   readonly findsKeys: boolean;
   /** What it does with the libraries of functions. */
   readonly libraries: "changes" | "shows" | "calls" | null;
+  /** It sets up state on the thread of its connection, as the SUBSCRIBE family does. */
+  readonly tiesToThread: boolean;
   /** It reads or changes the cache of scripts, and runs none. */
   readonly usesScriptCache: boolean;
   /** The argument that is a script's text, or 0. */
@@ -54,6 +56,7 @@ export const NO_TRAITS: Traits = {
   pops: false,
   findsKeys: false,
   libraries: null,
+  tiesToThread: false,
   usesScriptCache: false,
   scriptAt: 0,
   migrates: false,

@@ -11,6 +11,7 @@ export const MONITOR: CommandSpec = {
   complexity: "",
   summary: "Streams every command that the server runs to this connection.",
   flags: ["admin", "noscript", "loading", "stale"],
+  traits: { tiesToThread: true },
   locks: "none",
   run(session: Session, _args: Args, reply: Reply): void {
     if (session.monitor()) reply.ok();

@@ -133,7 +133,7 @@ export const REPLCONF: CommandSpec = {
   complexity: "O(1)",
   summary: "Exchanges settings and acknowledgements on a replication link.",
   flags: ["admin", "noscript", "loading", "stale", "allow_busy"],
-  traits: { isBetweenNodes: true },
+  traits: { isBetweenNodes: true, tiesToThread: true },
   system: true,
   arity: -1,
   locks: "none",

@@ -38,6 +38,7 @@ import type { Subsystems } from "../../server/threads/thread-parts.ts";
 import { SharedCommitLease } from "../../topology/commit-lease.ts";
 import type { CallHost } from "../call-host.ts";
 import type { Members } from "../members.ts";
+import type { StoreSession } from "../session.ts";
 import { JOURNAL_ENDED, LAPSED, NOT_LOGGED, NOT_TAKEN } from "../unconfirmed.ts";
 import { FirstThread, PATIENCE_MS } from "./first-thread.ts";
 import { HandleTasks } from "./handle-tasks.ts";
@@ -59,6 +60,8 @@ const REOPEN_MS: number = RETRY_MS + 50;
 const OWN_PORT =
   "The port of an embedded store belongs to its application: use listen() and close().";
 const FIRST_CLOSED = "MISCONF The handle that made this store is closed, and its journal with it";
+const LIBRARY_SILENT =
+  "TIMEOUT The function has not run: its library may keep state, and the thread that made the store does not answer";
 const NO_BASE = "the append-only file has no base";
 const STILL_SWITCHING = "DATA The store could not be saved: a thread is switching appendonly on";
 
@@ -242,6 +245,22 @@ export class StoreNode {
         idleMs = isBusy ? 0 : idleMs + Math.min(nowMs - lastMs, ROUND_MS_MAX);
         lastMs = nowMs;
       }
+    });
+  }
+
+  /** Waits for the reply to a call that the creating handle runs, and writes it. */
+  awaitLibrary(session: StoreSession): void {
+    const { handle } = this;
+    const { libraryCalls } = handle.server.registry;
+    const untilMs = systemWaiting.now() + PATIENCE_MS;
+    session.awaitHeld((isAnswered) => {
+      const isOver = (): boolean => {
+        if (systemWaiting.now() > untilMs)
+          handle.work(() => libraryCalls.refuse(session.id, LIBRARY_SILENT));
+        return isAnswered();
+      };
+      // A function that has begun is waited for, however long it runs.
+      while (!isAnswered()) this.hurry(isOver);
     });
   }
 

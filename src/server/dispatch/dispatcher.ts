@@ -50,7 +50,7 @@ import type { RunningScript } from "./running-script.ts";
 import { ScriptCalls } from "./script-calls.ts";
 import { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
-import type { MemoryGuard, MonitorTap, PauseGate, RequestTap } from "./slow-path.ts";
+import type { LibraryThread, MemoryGuard, MonitorTap, PauseGate, RequestTap } from "./slow-path.ts";
 import { usesData } from "./sync-guard.ts";
 import { TargetCheck } from "./target-check.ts";
 
@@ -100,6 +100,7 @@ export class Dispatcher implements ShardsHost {
   targetCheck: TargetCheck | null = null;
   /** Set by the registry of sessions. */
   guard: MemoryGuard | null = null;
+  libraryThread: LibraryThread | null = null;
   private tap: RequestTap | null = null;
   /** The guard, while it watches the reply of the running command. */
   private watcher: MemoryGuard | null = null;
@@ -569,15 +570,13 @@ export class Dispatcher implements ShardsHost {
     const locks = command.locks;
     if (locks === LOCKS_NONE) {
       if (command.changesSubscriptions)
-        return this.scripts.movesFirst(session)
-          ? PARKED
-          : this.changeSubscriptions(session, command, args, reply);
+        return this.changeSubscriptions(session, command, args, reply);
       if (command.traits.usesScriptCache)
         return this.scripts.useCache(session, command, args, reply);
       command.runSession(session, args, reply);
       return DONE;
     }
-    if (locks === LOCKS_QUEUED) return this.exec.run(session, command, reply);
+    if (locks === LOCKS_QUEUED) return this.exec.run(session, command, args, reply);
     if (locks === LOCKS_SCRIPT) return this.scripts.run(session, command, args, reply);
     if (command.isDirect) return this.locked.runOneKey(session, command, args, reply);
     const db = this.context.store.databases[session.db]!;

@@ -29,13 +29,12 @@ import {
   shardOfWatch,
 } from "../../commands/transactions/watch.ts";
 import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
-import { H_HELD, H_STATEFUL_LIBRARIES } from "../../memory/layout.ts";
+import { H_HELD, H_LIBRARIES } from "../../memory/layout.ts";
 import { ADMITTED, LATER, type MemoryVerdict, REFUSED } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
 import type { ThreadContext } from "../context.ts";
 import type { ScriptEngine } from "../scripts.ts";
 import type { CallCounts } from "./call-counts.ts";
-import { awayFromLibrary } from "./library-thread.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import {
   isForKeys,
@@ -49,6 +48,7 @@ import { elementOf } from "./read-ahead.ts";
 import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+import type { LibraryThread } from "./slow-path.ts";
 import { admitsTransaction } from "./write-size.ts";
 
 /** A transaction has these flags only if all its commands do. */
@@ -56,6 +56,7 @@ const FLAGS_OF_ALL: number = FLAG_STALE | FLAG_LOADING;
 
 /** The dispatcher's hooks around each command of a transaction. */
 export type ExecHost = {
+  readonly libraryThread: LibraryThread | null;
   afterLockedRun(session: Session): void;
   /** Runs one of the queued commands, with statistics, slow log and MONITOR. */
   runNested(session: Session, command: Command, args: Args, reply: Reply): void;
@@ -116,8 +117,8 @@ export class Exec {
     return bits;
   }
 
-  /** Null if the functions that the transaction calls may run on this thread. */
-  private awayFromLibraries(session: Session, transaction: Transaction): Outcome | null {
+  /** Whether the transaction may call a library that keeps state. */
+  private mayUseState(transaction: Transaction): boolean {
     const { context, engine } = this.parts;
     let changesLibraries = false;
     for (let index = 0; index < transaction.count; index++) {
@@ -126,15 +127,14 @@ export class Exec {
       changesLibraries ||= libraries === "changes";
       if (libraries !== "calls") continue;
       // Only its load will tell whether a new library keeps state.
-      if (changesLibraries && session.moveToFirstThread?.() === "moving") return PARKED;
-      if (context.store.control[H_STATEFUL_LIBRARIES] === 0) continue;
+      if (changesLibraries && context.threads > 1) return true;
       const found = engine.find(command, transaction.request(index), false);
-      if (typeof found !== "string" && found.keepsState) return awayFromLibrary(session);
+      if (typeof found !== "string" && found.keepsState) return true;
     }
-    return null;
+    return false;
   }
 
-  run(session: Session, command: Command, reply: Reply): Outcome {
+  run(session: Session, command: Command, args: Args, reply: Reply): Outcome {
     const { transaction } = session;
     this.parts.counts.hasRunQueue = false;
     if (!transaction.isOpen) {
@@ -147,7 +147,9 @@ export class Exec {
       return DONE;
     }
     const { context, host, locked, locks, nested, serving } = this.parts;
-    const away = this.awayFromLibraries(session, transaction);
+    const libraries = context.store.control[H_LIBRARIES];
+    const usesState = this.mayUseState(transaction);
+    const away = usesState ? host.libraryThread!.forward(session, command, args, reply) : null;
     if (away !== null) return away;
     const orders = this.ordersOf(transaction);
     if (orders !== null) {
@@ -170,7 +172,9 @@ export class Exec {
     }
     const failed = locks.acquire();
     if (failed >= 0) return locked.wait(session, command, reply, failed);
-    if (context.controlLog.isBehind() || nested.links.mayExist(session) !== hasLinks) {
+    const isBehind =
+      context.controlLog.isBehind() || context.store.control[H_LIBRARIES] !== libraries;
+    if (isBehind || nested.links.mayExist(session) !== hasLinks) {
       locks.release();
       return AGAIN;
     }

@@ -11,3 +11,5 @@ export const POSTPONED = 2 as Outcome;
  * writes: once it has published the stop and taken every lock, no write can run on old checks.
  */
 export const AGAIN = 3 as Outcome;
+/** Another thread runs the request, and the session is held until its reply comes back. */
+export const FORWARDED = 4 as Outcome;

@@ -25,7 +25,7 @@ import {
   FLAG_WRITE,
 } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
-import { H_HELD, H_LIBRARIES, H_SCRIPTS, H_STATEFUL_LIBRARIES } from "../../memory/layout.ts";
+import { H_HELD, H_LIBRARIES, H_SCRIPTS } from "../../memory/layout.ts";
 import { OOM } from "../../protocol/errors.ts";
 import { ADMITTED, LATER } from "../../protocol/parser.ts";
 import type { Reply } from "../../protocol/reply.ts";
@@ -35,7 +35,6 @@ import type { CallCounts } from "./call-counts.ts";
 import { ForfeitedScript } from "./forfeited-script.ts";
 import { STALE } from "./gate.ts";
 import { groupRefusal } from "./group-check.ts";
-import { awayFromLibrary } from "./library-thread.ts";
 import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
 import { lockSetOf, mayVisitShards, type NestedCalls } from "./nested-calls.ts";
@@ -47,6 +46,7 @@ import { SCRIPT_CROSSSLOT, ScriptKeys } from "./script-keys.ts";
 import { LEAVES_SLOT, leavesSlot, staysInSlot } from "./script-slot.ts";
 import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";
+import type { LibraryThread } from "./slow-path.ts";
 import type { TargetCheck } from "./target-check.ts";
 import { WriteSize } from "./write-size.ts";
 
@@ -62,6 +62,7 @@ const FLAGS_CHANGING: number = FLAG_WRITE | FLAG_MAY_REPLICATE;
 /** The dispatcher's hooks around scripts and the commands that they call. */
 export type ScriptCallsHost = {
   readonly targetCheck: TargetCheck | null;
+  readonly libraryThread: LibraryThread | null;
   /** Runs a command of a script, whose keys were found and whose shards are locked. */
   runInScript(session: Session, command: Command, args: Args, reply: Reply): void;
   /** MONITOR shows a script before the commands that it calls. */
@@ -126,7 +127,8 @@ export class ScriptCalls implements ScriptCaller {
     // No script starts during a runaway script, or runaway scripts could occupy every thread.
     if (!session.isApplying && running.refusal() !== null)
       return locked.wait(session, command, reply, 0);
-    const away = script.keepsState ? awayFromLibrary(session) : null;
+    const { libraryThread } = this.parts.host;
+    const away = script.keepsState ? libraryThread!.forward(session, command, args, reply) : null;
     if (away !== null) return away;
     const verdict = memory.admitScript(args);
     if (verdict === LATER) return PARKED;
@@ -174,16 +176,6 @@ export class ScriptCalls implements ScriptCaller {
     if (context.store.ready.length > 0) serving.run(-1);
     locks.release();
     return DONE;
-  }
-
-  /**
-   * True if a subscription must wait for a move: it ties the session to its thread, which may not
-   * run a library that keeps state. In RESP2, a subscriber calls none.
-   */
-  movesFirst(session: Session): boolean {
-    if (this.parts.context.store.control[H_STATEFUL_LIBRARIES] === 0) return false;
-    if (session.isNested || session.proto === 2) return false;
-    return session.moveToFirstThread?.() === "moving";
   }
 
   /**

@@ -1,4 +1,4 @@
-/** The hooks that the dispatcher calls on the slow path. */
+/** The hooks that the dispatcher calls off its fast path. */
 import type { Args } from "../../base/args.ts";
 import type { Command } from "../../commands/core/command.ts";
 import type { Session } from "../../commands/core/session.ts";
@@ -46,4 +46,10 @@ export type RequestTap = {
   before(session: Session, command: Command, args: Args): Outcome | string | null;
   /** The request has its reply, or its client is blocked. */
   after(session: Session): void;
+};
+
+/** Leads to the one thread that runs the libraries which may keep state. */
+export type LibraryThread = {
+  /** For FCALL, or for EXEC with its queue. Null if the request is to run on this thread. */
+  forward(session: Session, command: Command, args: Args, reply: Reply): Outcome | null;
 };

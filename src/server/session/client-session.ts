@@ -13,7 +13,7 @@ import type { TrackingOptions } from "../../commands/core/hosts/connection.ts";
 import { listeningBytes, Subscriptions } from "../../commands/core/hosts/pubsub.ts";
 import type { ReplicaOptions } from "../../commands/core/hosts/replication.ts";
 import type { SessionUser } from "../../commands/core/hosts/server.ts";
-import type { Block, ReplySetting, Session, Whereabouts } from "../../commands/core/session.ts";
+import type { Block, ReplySetting, Session } from "../../commands/core/session.ts";
 import { Transaction } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import type { Link, LinkHandler } from "../../env/env.ts";
@@ -243,10 +243,6 @@ export class ClientSession
     return this.state.isAuthenticated;
   }
 
-  moveToFirstThread(): Whereabouts {
-    return this.host.moveToFirstThread(this);
-  }
-
   setMoveOrder(order: MoveOrder | null): void {
     this.moveOrder = order;
     this.findAfterRequestWork();
@@ -386,6 +382,10 @@ export class ClientSession
   /** Queues a push message. Queued messages are sent together, before the next turn. */
   queuePush(bytes: Uint8Array): void {
     if (this.isClosing || this.phase === "linkGone") return;
+    if (this.pushes.later !== null) {
+      if (this.pushes.addLater(bytes) > this.output.hardLimitBytes) this.closeForLoss();
+      return;
+    }
     if (this.pushes.messages.push(bytes) > 1) return;
     if (this.isRunning || this.isMonitoring) this.host.due(this);
     else this.host.pushed(this);

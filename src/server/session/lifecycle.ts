@@ -127,11 +127,10 @@ export function closeKilled(session: EndingSession): void {
   closeNow(session);
 }
 
-/** Another thread has taken the client and its row, and now counts its watches. */
+/** Another thread has taken the client and its row. */
 export function movedAway(session: EndingSession): void {
   advance(session, "closed");
   session.input.release();
-  session.transaction.end(session.server.store.heap);
   session.link.destroy();
 }
 

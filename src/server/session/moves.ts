@@ -4,7 +4,7 @@
  * (`observe/client-moves.ts`), so a move that fails costs the client only a moment.
  *
  *   1. A session is offered between requests, with no unsent output and nothing that ties it to
- *      its thread. Only a forced move takes work along (`open-work.ts`).
+ *      its thread.
  *   2. A thread runs a session only while the row is its own and has no offer.
  *   3. The source cancels its offers before it applies an entry of the control log, and the
  *      destination accepts an offer only at the same log position. So a session misses no entry.
@@ -20,7 +20,6 @@ import type { ClientSession } from "./client-session.ts";
 import { type MovingState, stateAfterMove, stateToMove } from "./connection-state.ts";
 import type { Awaited } from "./held-replies.ts";
 import { closeKilled, movedAway } from "./lifecycle.ts";
-import { type OpenWork, packWork, resumeTracking, unpackWork } from "./open-work.ts";
 import type { SessionStart } from "./session-host.ts";
 
 const MOVED = statIndex("moved_clients");
@@ -53,8 +52,6 @@ export type SessionSnapshot = {
    * be uncommitted.
    */
   readonly awaited: Awaited;
-  /** Null unless the move is forced. */
-  readonly work: OpenWork | null;
 };
 
 /** A descriptor that has reached the destination. */
@@ -76,7 +73,6 @@ export type SessionPipe = {
 
 type Offer = {
   readonly session: ClientSession;
-  readonly work: OpenWork | null;
   readonly cancelTimer: () => void;
 };
 
@@ -88,12 +84,12 @@ type Arrival = {
 };
 
 /** False if the client is tied to this thread, possibly for long. */
-export function mayMove(session: ClientSession, isForced = false): boolean {
+export function mayMove(session: ClientSession): boolean {
   return (
     // The destination reads the end of the input again.
     (session.phase === "open" || session.phase === "peerEnded") &&
     session.link.detach !== undefined &&
-    (isForced ? !session.isMonitoring && session.subscriptions.isEmpty : !session.isListening) &&
+    !session.isListening &&
     !session.isStream &&
     session.replica === null &&
     !session.isReserved &&
@@ -105,14 +101,15 @@ export function mayMove(session: ClientSession, isForced = false): boolean {
  * True if the session can move, is between requests, and has no output queued on its link. It may
  * still have replies that wait for the journal.
  */
-export function mayStopToMove(session: ClientSession, isForced = false): boolean {
+export function mayStopToMove(session: ClientSession): boolean {
   const { transaction, waitsFor } = session;
   return (
-    mayMove(session, isForced) &&
+    mayMove(session) &&
     (waitsFor === "nothing" || waitsFor === "move") &&
     session.progress === null &&
     session.input.isBetweenRequests &&
-    (isForced || (!transaction.isOpen && transaction.watches.length === 0)) &&
+    !transaction.isOpen &&
+    transaction.watches.length === 0 &&
     session.pushes.isEmpty &&
     !session.output.isPaused &&
     session.link.pending() === 0
@@ -143,10 +140,10 @@ export class SessionMoves {
   }
 
   /** Returns false if the session cannot move now. Do not call within a turn. */
-  offer(session: ClientSession, destination: number, pipe: SessionPipe, isForced = false): boolean {
+  offer(session: ClientSession, destination: number, pipe: SessionPipe): boolean {
     const { clients, controlLog } = this.context;
     const { id, link, output } = session;
-    if (!pipe.hasRoom || !mayStopToMove(session, isForced) || output.isHolding) return false;
+    if (!pipe.hasRoom || !mayStopToMove(session) || output.isHolding) return false;
     assert(this.host.sessions.get(id) === session, "a session is offered twice");
     const unread = link.detach!();
     if (unread === null) return false;
@@ -155,12 +152,11 @@ export class SessionMoves {
     if (session.waitsFor === "move") session.waits.set("nothing");
     session.waits.set("offer");
     session.setMoveOrder(null);
-    const work = isForced ? packWork(session) : null;
     session.shown.publish();
     this.host.sessions.delete(id);
     const ticket = clients.moves.offer(session.row, destination);
     const cancelTimer = this.host.after(OFFER_MS, () => this.callOff(ticket));
-    this.offers.set(ticket, { session, work, cancelTimer });
+    this.offers.set(ticket, { session, cancelTimer });
     const { backlog } = session.input;
     const snapshot = {
       ticket,
@@ -169,7 +165,6 @@ export class SessionMoves {
       state: stateToMove(session.state),
       input: backlog.bytes.slice(backlog.start, backlog.end),
       awaited: output.awaited,
-      work,
     };
     pipe.send(snapshot, link.giveAway!() as AcceptedHandle);
     return true;
@@ -196,13 +191,12 @@ export class SessionMoves {
 
   private ended(ticket: number): void {
     const { context, host } = this;
-    const { session, work, cancelTimer } = this.offers.get(ticket)!;
+    const { session, cancelTimer } = this.offers.get(ticket)!;
     this.offers.delete(ticket);
     cancelTimer();
     if (context.clients.isOn(context.thread, session)) {
       host.sessions.set(session.id, session);
       stay(session);
-      if (work !== null) resumeTracking(session, work);
       // Resume later, since another session's turn may be under way.
       host.soon(() => session.resume());
       return;
@@ -264,7 +258,7 @@ export class SessionMoves {
   }
 
   private open(snapshot: SessionSnapshot, link: StartableLink): void {
-    const { awaited, id, input, state, ticket, work } = snapshot;
+    const { awaited, id, input, state, ticket } = snapshot;
     const { context, host } = this;
     const user = context.services.users.find(state.user);
     assert(user !== null, "a session has moved to a thread without its user");
@@ -275,7 +269,6 @@ export class SessionMoves {
     context.stats.add(MOVED, 1);
     session.input.backlog.keep(input, 0, input.length);
     session.output.awaited = awaited;
-    if (work !== null) unpackWork(session, work);
     link.handler = session;
     link.start();
     if (context.clients.isKilled(row, id)) closeKilled(session);

@@ -119,6 +119,10 @@ export class SessionOutput implements HeldTarget {
     return kind === CLASS_REPLICA ? config.replicaLimit : config.normalLimit;
   }
 
+  get hardLimitBytes(): number {
+    return this.limit.hardBytes || REPLY_BYTES_MAX;
+  }
+
   /** Bounds the replies of the turn. Output that is not sent yet counts toward the limit. */
   limitReply(): void {
     const { hardBytes } = this.limit;
@@ -167,7 +171,7 @@ export class SessionOutput implements HeldTarget {
     return this.isPaused || this.isClosed;
   }
 
-  private countWrite(bytes: number): void {
+  protected countWrite(bytes: number): void {
     const { owner } = this;
     owner.server.stats.add(NET_OUTPUT, bytes);
     owner.server.stats.add(WRITES, 1);

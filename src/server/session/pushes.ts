@@ -33,6 +33,29 @@ export class Pushes {
   /** Messages are missing, so the client gets no later ones and is closed. */
   isLost = false;
 
+  /** The messages that must follow the reply to a forwarded call. Null unless they wait. */
+  later: Uint8Array[] | null = null;
+  private laterBytes = 0;
+
+  holdLater(): void {
+    this.later ??= [];
+  }
+
+  /** Returns the bytes of all messages that wait. */
+  addLater(message: Uint8Array): number {
+    if (this.isLost) return 0;
+    this.later!.push(message);
+    this.laterBytes += message.length;
+    return this.laterBytes;
+  }
+
+  takeLater(): Uint8Array[] {
+    const later = this.later ?? [];
+    this.later = null;
+    this.laterBytes = 0;
+    return later;
+  }
+
   get isEmpty(): boolean {
     return this.messages.length === 0 && this.served === null && !this.isLost;
   }

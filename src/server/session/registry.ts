@@ -9,7 +9,6 @@ import { assert } from "../../base/assert.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { APPLICATION } from "../../commands/connection/client-names.ts";
 import type { ClientPlace, ClientsHost, Popped } from "../../commands/core/hosts/connection.ts";
-import type { Whereabouts } from "../../commands/core/session.ts";
 import type { Link } from "../../env/env.ts";
 import { MAIL_KILL, MAIL_SERVED, MAIL_UNBLOCK } from "../../memory/mail-kinds.ts";
 import type { Mailboxes } from "../../memory/mailbox.ts";
@@ -30,7 +29,7 @@ import { BlockedSessions } from "./blocked.ts";
 import { BusyResponder } from "./busy-responder.ts";
 import { ClientMemory } from "./client-memory.ts";
 import { ClientSession } from "./client-session.ts";
-import { moveToFirstThread } from "./first-thread.ts";
+import { LibraryCalls } from "./forwarding/library-calls.ts";
 import { HeldReplies } from "./held-replies.ts";
 import { closeKilled } from "./lifecycle.ts";
 import { MemoryPressure } from "./memory-pressure.ts";
@@ -76,6 +75,8 @@ export type RegistryHost = {
   wake(thread: number): void;
   /** If this is missing, sessions stay on their threads. */
   readonly sessionPipe?: SessionPipe;
+  /** In an embedded store: the error for a call that needs the first thread, once that is gone. */
+  firstThreadAbsence?(): string | null;
 };
 
 export type RegistryParts = {
@@ -112,6 +113,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   readonly moves: SessionMoves;
   readonly shedding: Shedding;
   readonly serialLoad: SerialLoad;
+  readonly libraryCalls: LibraryCalls;
   private readonly host: RegistryHost;
   private readonly atEndOfTurn: (run: () => void) => void;
   /** The sessions by ID, except those that are offered to another thread. */
@@ -193,7 +195,18 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     };
     this.serialLoad = new SerialLoad(meterHost, context.shards + 1);
     this.shedding = this.openShedding();
+    this.libraryCalls = dispatcher.libraryThread = this.openLibraryCalls();
     this.receiveMail();
+  }
+
+  private openLibraryCalls(): LibraryCalls {
+    const { host, mailboxes } = this;
+    return new LibraryCalls(this, {
+      mailboxes,
+      soon: (run) => host.soon(run),
+      after: (ms, run) => host.after(ms, run),
+      absence: () => host.firstThreadAbsence?.() ?? null,
+    });
   }
 
   private openPressure({ updateSlowPath }: RegistryParts): MemoryPressure {
@@ -363,6 +376,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     context.countFor(session.ownerPort);
     this.sessions.delete(session.id);
     this.pause.forget(session);
+    this.libraryCalls.closed(session);
     context.clients.free(session.row);
     this.forget(session);
   }
@@ -371,13 +385,13 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     return this.shedding.stopToMove(session);
   }
 
-  moveToFirstThread(session: ClientSession): Whereabouts {
-    return moveToFirstThread(session, this.moves, this.host);
-  }
-
   parked(session: ClientSession): void {
     this.context.stats.add(PARKED, 1);
-    if (!this.pressure.isWaiting(session)) this.parkedSessions.push(session);
+    if (!this.pressure.isWaiting(session)) this.retryLater(session);
+  }
+
+  retryLater(session: { resume(): void }): void {
+    this.parkedSessions.push(session);
   }
 
   runLater(session: ClientSession): void {
@@ -486,7 +500,10 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
 
   loginFailed(id: number, user: string): void {
     const session = this.sessions.get(id);
-    if (session === undefined) return;
+    if (session === undefined) {
+      this.libraryCalls.loginFailed(id, user);
+      return;
+    }
     logRefusal(this.context, session, "auth", "AUTH", user);
     if (++session.state.failedLogins <= FREE_LOGINS) return;
     // Close a session that cannot be delayed, as in a transaction. Otherwise its client could guess
@@ -588,6 +605,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       if (clients.isKilled(session.row, session.id)) closeKilled(session);
     }
     this.blocked.pollAll();
+    this.libraryCalls.poll();
   }
 
   /**
@@ -645,6 +663,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
     // The mail may hold the only copy of an element that was popped for a client.
     this.deliverMail();
     for (const session of this.sessions.values()) session.end();
+    this.libraryCalls.end();
     if (!this.isInTurn) this.held.commit();
   }
 

@@ -17,7 +17,7 @@ import { FAST_ARGS_MAX, ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.
 import type { ThreadContext } from "../context.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
-import { AGAIN, DONE, type Outcome, PARKED } from "../dispatch/outcome.ts";
+import { AGAIN, DONE, FORWARDED, type Outcome, PARKED } from "../dispatch/outcome.ts";
 import type { Ahead } from "../dispatch/read-ahead.ts";
 import { admitsRequest } from "../dispatch/write-size.ts";
 import type { SessionInput } from "./input.ts";
@@ -107,7 +107,7 @@ export class RequestRunner {
           const mark = reply.length;
           const sent = mark + reply.sharedBytes;
           const outcome = dispatcher.execute(session, request, reply);
-          if (outcome !== DONE) {
+          if (outcome !== DONE && outcome !== FORWARDED) {
             if (outcome === AGAIN) continue;
             session.waits.stopHere(outcome);
             return at;
@@ -183,7 +183,7 @@ export class RequestRunner {
         const sent = sizeOf(reply);
         const outcome = this.dispatcher.execute(session, args, reply, isLongRequest(args));
         if (outcome === AGAIN) return this.runParsed(session, reply);
-        if (outcome !== DONE) {
+        if (outcome !== DONE && outcome !== FORWARDED) {
           input.hasRequest = true;
           session.waits.stopHere(outcome);
           return false;

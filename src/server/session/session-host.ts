@@ -1,6 +1,5 @@
 /** The parts that a session is created with: its thread's services and its connection's details. */
 
-import type { Whereabouts } from "../../commands/core/session.ts";
 import type { ParserLimits } from "../../protocol/parser.ts";
 import type { ClientEvents } from "../../pubsub/client-events.ts";
 import type { ThreadContext } from "../context.ts";
@@ -36,7 +35,6 @@ export type SessionHost<S> = {
   afterTurn(session: S): void;
   /** A session with a `moveOrder` has finished a request. True if it has stopped to move. */
   stopToMove(session: S): boolean;
-  moveToFirstThread(session: S): Whereabouts;
   /** The session is waiting for a lock or memory. `resume` is called when a retry may succeed. */
   parked(session: S): void;
   /** Calls `resume` once the current turn is over. */

@@ -35,8 +35,8 @@ function forget(context: ThreadContext): void {
   if (!indexes.define(kept, catalog.contents.revision)) return;
   // Any other search command in the log would restart a move that is leaving this node.
   const slots = lost.flatMap(({ definition: { slot } }) => [slot, slot]);
-  const logged = store.effects?.command("FT._RESTORE", 2 + slots.length).text(NO_INDEXES);
-  for (const slot of slots) logged?.text(String(slot));
+  const logged = store.effects?.command("FT._RESTORE", 2 + slots.length);
+  for (const word of [NO_INDEXES, ...slots]) logged?.text(String(word));
   db.changes.withoutKey();
   store.effects?.commit(NO_COMMAND, db.index, -1, new Args());
   indexes.settle();

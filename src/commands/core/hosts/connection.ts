@@ -35,8 +35,6 @@ export type TrackingHost = {
   rememberKey(id: number, row: number, args: Args, i: number): void;
   /** Tells a client not to keep the key in argument `i`, which cannot be remembered. */
   invalidateKey(id: number, row: number, args: Args, i: number): void;
-  /** Tells a client to keep none of its keys. */
-  invalidateAllFor(client: TrackingClient): void;
   /** The client has read these keys, whose shards are still locked. */
   remember(client: TrackingClient, args: Args, keys: KeyList): void;
   /** The client's options are set. */

@@ -30,7 +30,6 @@ import {
 import { closeConnection } from "../../../env/sockets/libuv/recalled.ts";
 import { type AcceptedHandle, SocketLink } from "../../../env/sockets/libuv/socket-link.ts";
 import { systemTimers } from "../../../env/system.ts";
-import { H_STATEFUL_LIBRARIES } from "../../../memory/layout.ts";
 import { destinationOf } from "../../../observe/client-moves.ts";
 import { Stats, statIndex } from "../../../observe/counters.ts";
 import { ReplicationStatus } from "../../../observe/replication-status.ts";
@@ -344,16 +343,12 @@ export class Acceptor {
     const { placement } = this.parts;
     const spread = this.spreadOf(purpose);
     const stays = spread > 0;
-    // Only the first thread runs the libraries that keep state, and these connections cannot move.
-    const isForFirst =
-      (purpose.isTls || purpose.isHttp) && !isStuck && control[H_STATEFUL_LIBRARIES] !== 0;
-    const thread =
-      owner >= 0 ? owner % senders.length : isForFirst ? 0 : this.choose(isStuck, spread);
+    const thread = owner >= 0 ? owner % senders.length : this.choose(isStuck, spread);
     const run = scriptRunOn(control, thread);
     const isInScript = run !== 0 && (waits === 0 || run === lastRun);
     const awaitsThread = isStuck
       ? (isInScript || this.parts.isStuck(thread)) && placement?.growTo(senders.length + 1)
-      : stays && !isForFirst && this.makeRoom(thread, spread);
+      : stays && this.makeRoom(thread, spread);
     if (awaitsThread || (isInScript && !isStuck)) {
       this.delayed++;
       systemTimers.after(awaitsThread ? THREAD_WAIT_MS : 1, () => {
