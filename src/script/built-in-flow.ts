@@ -1,4 +1,4 @@
-/** What the standard library does with the tables and functions that it gets: see `value-flow.ts`. */
+/** What the standard library does with the tables and functions that it gets. */
 import { Cell, type Flow, LIBRARIES, Table, Unfollowed } from "./value-flow.ts";
 
 /** `rest` has every argument after the fixed ones. */

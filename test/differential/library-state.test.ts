@@ -69,7 +69,7 @@ function drawLibrary(random: Random): string {
     end)
     redis.register_function{function_name = 'read', flags = {'no-writes'},
       callback = function(keys, args) return {step(keys, args), redis.call('GET', keys[1])} end}
-    redis.register_function('fail', function(keys, args) return {err = 'MY ' .. step(keys, args)} end)`;
+    redis.register_function('fail', function(...) return {err = 'MY ' .. step(...)} end)`;
 }
 
 const KINDS: readonly (readonly Argument[])[][] = [

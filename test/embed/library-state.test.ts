@@ -19,8 +19,11 @@ const COUNTER = `#!lua name=ids
   end)`;
 const CONSTANT = `#!lua name=shop
   local PRICES = {tea = 3}
-  redis.register_function('price', function(keys, args) args[1] = PRICES[args[1]] return args[1] end)`;
-/** Creates the store. A message makes it wait on the shared word that came with it, or else exit. */
+  redis.register_function('price', function(keys, args)
+    args[1] = PRICES[args[1]]
+    return args[1]
+  end)`;
+/** Creates the store. A message makes it wait on a shared word, or exit if it has none. */
 const CREATOR = `import(${JSON.stringify(STORE_URL)}).then(({ open }) => {
   const { parentPort, workerData } = require("node:worker_threads");
   globalThis.store = open(workerData);

@@ -13,7 +13,10 @@ const COUNTER = `#!lua name=ids
 const OTHERS = `#!lua name=others
   local calls = 0
   redis.register_function('spin', function() calls = calls + 1 while true do end end)
-  redis.register_function('big', function(keys) calls = calls + 1 return redis.call('GET', keys[1]) end)`;
+  redis.register_function('big', function(keys)
+    calls = calls + 1
+    return redis.call('GET', keys[1])
+  end)`;
 const CONSTANT = `#!lua name=shop
   local PRICES = {tea = {net = 3}}
   local function priced(order) order.price = PRICES[order.item].net return order.price end

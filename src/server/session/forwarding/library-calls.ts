@@ -4,7 +4,7 @@
  * the reply comes back. `forwarded-session.ts` is the other end.
  *
  *   1. The call has a ticket in the client's row. One compare-and-swap ends the ticket: the first
- *      thread takes the call, or this one withdraws it. So a refused call has not run, and never will.
+ *      thread takes the call, or this one withdraws it. So a refused call never runs.
  *   2. The watches of a transaction belong to the thread that ends the ticket.
  *   3. The client runs nothing else until it has the answer. Pushes that follow the call wait too.
  */
