@@ -1,6 +1,7 @@
 /** A library that changes its own variables has one copy of them, wherever its callers are. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
+import { startTrio, writerFirst } from "../quorum/members.ts";
 import { needsOurs } from "../support/environment.ts";
 import { converse, type RespClient } from "../support/resp.ts";
 import { itemsOf, show, textOf } from "../support/resp-parser.ts";
@@ -213,4 +214,18 @@ test("a library without state runs while the first thread is stuck", needsOurs()
   assert.equal(await say(buyer, "FCALL", "price", 0, "tea"), ":3");
   assert.ok(!isAwake);
   await sleep;
+});
+
+test("a write that no replica confirms gets no reply", needsOurs(), async (t) => {
+  const members = await startTrio(t, { threads: 2, "min-sync-replicas": 1 });
+  const [primary, ...followers] = await writerFirst(members);
+  let client = await primary.server.connect();
+  while ((await threadOf(client)) === 0) client = await primary.server.connect();
+  const writer = COUNTER.replace("n = n + 1", "n = redis.call('INCR', 'n')");
+  await client.call("FUNCTION", "LOAD", writer);
+  assert.equal(await say(client, "FCALL", "id", 0), ":1");
+  await Promise.all(followers.map(({ server }) => server.freeze()));
+  // On a busy machine, the lease may end before the call arrives.
+  const outcome = await say(client, "FCALL", "id", 0).catch(() => "closed");
+  assert.match(outcome, /^(?:closed|-NOREPLICAS)/);
 });
