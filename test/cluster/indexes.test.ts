@@ -54,7 +54,8 @@ test(
     await move(a, b);
     await ask(b, "FT.DROPINDEX dropped");
     await ask(b, "FT.ALTER {b}i SCHEMA ADD n NUMERIC");
-    // The former owner still has the old definitions, which must not come back.
+    const defined = await said(b, "FT._DUMP");
+    assert.match(defined, /NUMERIC/);
     for (const [verb, node] of [
       ["backup", a],
       ["restore", single],
@@ -69,8 +70,8 @@ test(
       assert.equal(ran.code, 0, ran.stdout + ran.stderr);
     }
     await move(b, a);
-    for (const node of [a, single])
-      assert.equal(await said(node, "FT._DUMP"), await said(b, "FT._DUMP"));
+    for (const node of [a, single]) assert.equal(await said(node, "FT._DUMP"), defined);
+    await until("the former owner has none", async () => (await said(b, "FT._LIST")) === "*[]");
     assert.equal(await said(single, SEARCH), FOUND);
   },
 );
