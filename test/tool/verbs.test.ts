@@ -121,7 +121,10 @@ for (const kind of ["ours", "theirs"] as const) {
       // Redis 8 hides the keys of a slot that is neither owned nor open.
       if (kind === "ours" || !isRedis8OnPath()) await ask(c, "CLUSTER SETSLOT 200 STABLE");
       const dir = temporaryFolder();
-      assert.match(await done(`fix ${a.port}`, inFolder(dir)), /the others go to fix-\d+\.rdb/);
+      assert.match(
+        await done(`fix ${a.port} --strays gather`, inFolder(dir)),
+        /the others go to fix-\d+\.rdb/,
+      );
       const loaded = await (kind === "ours" ? startZeroHop : startRedis)({
         dir,
         dbfilename: readdirSync(dir)[0]!,
