@@ -194,7 +194,7 @@ export class Claims {
 
   /**
    * A primary has become a replica, after a failover or with its last slot. Its new primary may not
-   * have claimed its slots yet, but the header repeats that claim. The other slots have no owner.
+   * have claimed its slots yet, but the header repeats that claim. The other slots stay unclaimed.
    */
   #noteDemotion(sender: ClusterNode, primary: ClusterNode | null, header: Header): void {
     const view = this.#view;

@@ -59,8 +59,8 @@ export class Releases {
   readonly #notices: SlotMoveNotices;
   readonly #answers: ReleaseAnswers;
   readonly #questions = new Map<number, Question>();
-  /** The slots that this node has told a source without the rule to give up, over each link. */
-  readonly #ordered = new WeakMap<BusLink, Set<number>>();
+  /** By awaited slot: the source's link when it was told to give the slot up. */
+  readonly #ordered = new Map<number, BusLink | null>();
   #waits: Wait[] = [];
   #serial = 0;
 
@@ -117,12 +117,13 @@ export class Releases {
 
   /** Asks sources without the rule again, since they do not announce a release. */
   tick(): void {
+    const { awaited } = this.#view.slots;
+    for (const slot of this.#ordered.keys()) if (!awaited.has(slot)) this.#ordered.delete(slot);
     for (const [slot, { answer, link, peer }] of this.#questions) {
       if (peer.hasReleaseRule || answer === null || !("refusal" in answer)) continue;
       this.#questions.delete(slot);
-      const ordered = this.#ordered.getOrInsertComputed(link!, () => new Set());
-      if (this.#view.slots.awaited.has(slot) && !ordered.has(slot)) this.#orderRelease(slot, peer);
-      ordered.add(slot);
+      if (awaited.has(slot) && this.#ordered.get(slot) !== link) this.#orderRelease(slot, peer);
+      this.#ordered.set(slot, link);
     }
   }
 
@@ -180,12 +181,8 @@ export class Releases {
       return owner === myself ? "nodes.conf is not saved yet" : "its move has been closed";
     if (owner !== null && owner.shardId !== peer.shardId && owner.shardId !== myself.shardId)
       return `node ${owner.id} owns it`;
-    if (
-      waitsTo("serve") &&
-      slots.importing.has(slot) &&
-      peer.heardMs !== 0 &&
-      !peer.hasReleaseRule
-    ) {
+    const cannotAsk = peer.heardMs !== 0 && !peer.hasReleaseRule;
+    if (cannotAsk && waitsTo("serve") && slots.importing.has(slot)) {
       view.serveUnclaimed(slot, peer);
       this.#role.claim(false);
       this.#file.persistMove(() => {});
@@ -230,8 +227,6 @@ export class Releases {
     this.#role.claim(takesEpoch);
     this.#file.persistMove(() => {});
     view.setOwner(slot, view.myself, { releasedAt });
-    for (const { outbound } of view.nodes.all)
-      if (outbound) this.#ordered.get(outbound)?.delete(slot);
     this.#questions.delete(slot);
     return "nodes.conf is not saved yet";
   }

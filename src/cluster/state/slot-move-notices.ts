@@ -139,13 +139,14 @@ export class SlotMoveNotices {
    * and must not have elected it already.
    */
   obstacle(serial: number): string | null {
-    const { myself, nodes, unheardEpochMs } = this.#view;
+    const { myself, nodes, slots, unheardEpochMs } = this.#view;
     const unconfirmed = this.#unconfirmed(serial);
     const awaited = unconfirmed.find(
       (node) => !hasFailed(node) && (node.hasReleaseRule || node.heardMs === 0),
     );
     if (awaited !== undefined) return `replica ${awaited.id} has not confirmed the move`;
-    if (unconfirmed.length === 0 || !myself.isVoter) return null;
+    // The voters elect nobody in a shard that has never claimed a slot.
+    if (unconfirmed.length === 0 || myself.slotCount === slots.awaited.size) return null;
     const voters = nodes.all.filter((node) => node.isVoter && node.isWorking);
     if (unheardEpochMs === null) {
       const isContested = myself.isContested || voters.some(({ contests }) => contests);
