@@ -112,13 +112,15 @@ test("data stays out of a new quorum that has no keys yet", () => {
 });
 
 test("a member without keys joins a quorum founded anew", () => {
-  const { pods, a, b, c } = trio();
+  const { stage, pods, a, b, c } = trio();
   a.ask("DEL", "k");
   pods.kill(a);
   renew(pods, b, c);
   assertCopied(pods, "new");
   pods.start(a);
   pods.untilReady();
+  // The other part of `/readyz/copy`.
+  stage.until(() => (String(a.ask("GET", "k")).startsWith("-LOADING") ? "it is loading" : null));
   assert.equal(a.ask("GET", "k"), "new");
 });
 

@@ -1,7 +1,8 @@
 /**
  * A quorum with the default timings, in which a crash costs a second, under the faults that look
- * like one. A member acknowledges no write once its successor has, and no write is lost that WAIT
- * has counted on a majority. Pauses below the timeout and slow links cause no election or error.
+ * like one. A member acknowledges no write once its successor has, even one that changes nothing,
+ * and no write is lost that WAIT has counted on a majority. Pauses below the timeout and slow links
+ * cause no election or error.
  */
 import assert from "node:assert/strict";
 import type { MemoryLink } from "../../src/testing/machine/memory-network.ts";
@@ -66,6 +67,12 @@ const FAULTS: Faults = {
     server.kill();
     return () => server.start();
   },
+  "kill and restart"(server, { random, time }) {
+    server.kill();
+    time.run(random.below(1200));
+    server.start();
+    return () => {};
+  },
   /** The successor's first heartbeats are answered late. */
   "kill on slow links"(server, stage) {
     const end = slowLinks(stage);
@@ -82,17 +89,30 @@ const FAULTS: Faults = {
 
 type Ledger = { readonly confirmed: string[]; readonly problems: string[]; stop(): void };
 
-/** A client of each member writes all the time. With `waits`, each write is followed by WAIT. */
+/** A client's requests for a new key, and the reply that acknowledges them. */
+type Writes = { requests(key: string): (string | number)[][]; readonly acknowledgement: unknown };
+
+const UNLOCK = "return redis.call('GET', KEYS[1]) and redis.call('DEL', KEYS[1]) or 0";
+
+const WRITES_IN_VAIN: readonly Writes[] = [
+  { requests: (key) => [["DEL", key]], acknowledgement: "0" },
+  { requests: (key) => [["SET", key, 1, "XX"]], acknowledgement: null },
+  { requests: (key) => [["BLPOP", key, 0.5]], acknowledgement: null },
+  { requests: (key) => [["EVAL", `#!lua\n${UNLOCK}`, 1, key]], acknowledgement: "0" },
+];
+
+/** A client of each member writes all the time. A WAIT after a write adds its key to the ledger. */
 function writeOnAll(
   stage: Stage,
   servers: readonly SimServer[],
   group: string,
-  waits: boolean,
+  { acknowledgement, requests }: Writes,
+  isOn: () => boolean,
 ): Ledger {
   const ledger = { confirmed: [] as string[], problems: [] as string[] };
   const lines = new Map<SimServer, { line: Console; start: number; key: string | null }>();
   const majority = servers.length >> 1;
-  let [count, latest] = [0, -1];
+  let latest = -1;
   const acknowledged = (server: SimServer): void => {
     const elections = stage.elections.filter((one) => one.group === group);
     const own = elections.findLastIndex((one) => one.server === server);
@@ -109,7 +129,7 @@ function writeOnAll(
     lines.set(server, state);
     line.onReply = () => {
       for (const reply of line.values.splice(0)) {
-        if (reply === "OK") acknowledged(server);
+        if (reply === acknowledgement) acknowledged(server);
         if (reply === "PONG") state.key = null;
         else if (isTaken && Number(reply) >= majority) ledger.confirmed.push(state.key!);
         if (/^-NOREPLICAS/.test(String(reply))) stage.count("errors");
@@ -124,10 +144,10 @@ function writeOnAll(
       if (isClosed) stage.count("errors");
       if (known?.start !== server.starts || isClosed) open(server);
       const state = lines.get(server)!;
-      if (state.key !== null) continue;
-      state.key = `${PREFIX}${waits}${++count}`;
-      const wait = waits ? [["WAIT", majority, 2000]] : [];
-      state.line.send([["SET", state.key, 1], ...wait, ["PING"]]);
+      if (state.key !== null || !isOn()) continue;
+      stage.count("requests");
+      state.key = `${PREFIX}${stage.counts.get("requests")}`;
+      state.line.send([...requests(state.key), ["PING"]]);
     }
   });
   return { ...ledger, stop };
@@ -160,8 +180,19 @@ export function crashesWorld(stage: Stage): void {
   const isCalm = random.chance(0.3);
   const faults = isCalm ? CALM : FAULTS;
   const before = stage.elections.length;
-  const ledgers = [false, true].map((waits) => writeOnAll(stage, servers, group, waits));
+  // A change that waits for the lease holds up all later replies, which would hide a missing check.
+  let changes = true;
+  const set = (...more: (string | number)[][]): Writes => ({
+    requests: (key) => [["SET", key, 1], ...more],
+    acknowledgement: "OK",
+  });
+  const ledgers = [
+    writeOnAll(stage, servers, group, set(), () => changes),
+    writeOnAll(stage, servers, group, set(["WAIT", numbers.length >> 1, 2000]), () => changes),
+    writeOnAll(stage, servers, group, random.pick(WRITES_IN_VAIN), () => true),
+  ];
   for (let round = 0; round < 3; round++) {
+    changes = random.chance(0.6);
     const name = random.pick(Object.keys(faults));
     const [writer = servers[0]!] = writersOf(servers, PREFIX);
     const server = random.chance(0.75) ? writer : random.pick(servers);

@@ -30,6 +30,7 @@ import { Primary } from "../../src/replication/primary.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
+import { GroupMap } from "../../src/topology/group-map.ts";
 import { SleepWatch } from "../../src/topology/lease.ts";
 import { assertFound } from "./seeds.ts";
 
@@ -95,6 +96,11 @@ test("planted: a short lease that outlasts its promise", async (t) => {
     return beat.call(this, sentMs, mayBeShort);
   });
   await assertFound(t, "quorum-crashes", 2, /two writers/);
+});
+
+test("planted: a write that changes nothing, and is answered without the short lease", async (t) => {
+  t.mock.getter(GroupMap.prototype, "awaitsRenewal", () => false);
+  await assertFound(t, "quorum-crashes", 15, /two writers/);
 });
 
 test("planted: an election that gives up any amount", async (t) => {

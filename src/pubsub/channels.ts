@@ -93,7 +93,7 @@ export class Channels implements ChannelsHost {
     const range = named(name);
     tables.subtract(kind, range, thread, this.ownerOf(client, range));
     tables.unlock();
-    client.subscriptions.names[kind].delete(name);
+    client.subscriptions.delete(kind, name);
     client.subscriptions.bytes -= listeningBytes(name);
     const map = this.clients[kind]!;
     const there = map.get(name)!;

@@ -416,6 +416,10 @@ export class ElectionGroup implements ElectionHost {
     return this.parts.links.seemsCrashed(id);
   }
 
+  hasRestarted(id: string, sinceMs: number): boolean {
+    return this.parts.links.hasRestarted(id, sinceMs);
+  }
+
   isNamed(id: string): boolean {
     const { fallback, writer } = this.parts.assignment;
     return id === writer || id === fallback;

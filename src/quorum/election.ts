@@ -24,6 +24,9 @@
  * voters that are still promised to it, and gives up if its lease ends first. A voter whose promise
  * has ended early, and that has used its vote, refuses it.
  *
+ * A member that has just started may have forgotten a promise, so it votes for nobody for one
+ * timeout. If it was the primary and still has the best copy, it stands without its own vote.
+ *
  * A primary that resigns drops its lease first, which releases the promises: its target may be
  * elected at once, but only in the very next epoch, in which nobody else can have been promised.
  */
@@ -83,6 +86,8 @@ export type ElectionHost = {
   readonly takesShortPromises?: boolean;
   /** That member has closed its link, and refuses a new one. */
   seemsCrashed?(id: string): boolean;
+  /** A new process of that member has linked after this time. */
+  hasRestarted?(id: string, sinceMs: number): boolean;
   /** The member that wins ties, a scope's writer; empty for none. */
   favourite(): string;
   /** Won: take writes while the lease holds, under a history of this generation. */
@@ -389,12 +394,15 @@ export class Election {
 
   private mayVoteFor(candidate: string, rank: Rank): boolean {
     const now = this.host.clock.monotonicMs();
-    const { downAfterMs } = this.settings;
-    if (this.diskError !== null || now - this.startedMs < downAfterMs) return false;
+    if (this.diskError !== null || this.isNew(now)) return false;
     if (this.lease.holds()) return false;
     if (!this.isPromisedTo(candidate) && !this.isFreeFor(rank, now)) return false;
     if (compareRanks(rank, this.host.rank()) < 0) return false;
     return this.awaited(candidate, rank) === null;
+  }
+
+  private isNew(now: number): boolean {
+    return now - this.startedMs < this.settings.downAfterMs;
   }
 
   /** That member is this one's primary, and no other has had its vote since. */
@@ -409,12 +417,22 @@ export class Election {
 
   private endsEarlyFor(rank: Rank, now: number): boolean {
     const { host, promise } = this;
-    return promise.mayEndFor(rank, now) && host.seemsCrashed?.(promise.primary) === true;
+    if (!promise.mayEndFor(rank, now)) return false;
+    // Once the long promise has ended, a restarted primary is a member like any other.
+    const isBack = promise.holds(now) && host.hasRestarted?.(promise.primary, promise.sinceMs);
+    return isBack === true || host.seemsCrashed?.(promise.primary) === true;
   }
 
-  /** A primary that seems to have crashed is missing once this member could replace it. */
+  /** The crashed primary that a copy of this rank may replace, or "". */
+  private replacedBy(rank: Rank, now: number): string {
+    const { primary } = this.promise;
+    const known = this.peers.get(primary)?.rank ?? NOTHING;
+    return this.endsEarlyFor(rank, now) && compareRanks(known, rank) <= 0 ? primary : "";
+  }
+
+  /** A primary that has crashed is missing once this member could replace it. */
   private livePeers(now: number): [string, Peer][] {
-    const crashed = this.endsEarlyFor(this.host.rank(), now) ? this.promise.primary : "";
+    const crashed = this.replacedBy(this.host.rank(), now);
     return [...this.peers].filter(
       ([id, { heardMs }]) => now - heardMs < this.settings.downAfterMs && id !== crashed,
     );
@@ -439,6 +457,7 @@ export class Election {
     const { others, syncReplicas } = this.settings;
     const ignored = this.host.ignoredIds ?? [];
     const live = this.livePeers(clock.monotonicMs()).filter(([id]) => !ignored.includes(id));
+    const crashed = this.replacedBy(rank, clock.monotonicMs());
     const farAhead = this.trail.isBelowFloor(rank) ? this.trail.floor!.id : undefined;
     const missing = others.filter(
       (id) => !ignored.includes(id) && !live.some(([one]) => one === id),
@@ -449,7 +468,7 @@ export class Election {
       rivals: live
         .filter(([id, peer]) => id !== candidate && peer.mayStand)
         .map(([id, peer]) => ({ id, rank: peer.rank })),
-      loading: loadingIds,
+      loading: loadingIds.filter((id) => id !== crashed),
       missing: this.hasShorterList && isRemoved ? [...missing, farAhead!] : missing,
       farAhead,
       hasShorterList: this.hasShorterList,
@@ -463,12 +482,22 @@ export class Election {
   private shouldStand(now: number): boolean {
     const { downAfterMs, electionTimeoutMs } = this.settings;
     const silence = now - this.promise.sinceMs;
-    if (!this.isFreeFor(this.host.rank(), now)) return false;
+    if (!this.isFreeFor(this.host.rank(), now) && !this.returnsWithMost(now)) return false;
     if (now < this.nextTryMs || !this.isSettled()) return false;
     if (this.host.isGathering || this.host.isLeaving) return false;
     if (!this.host.isEligible() && !this.isNeededAsStandIn(now)) return false;
     if (this.awaited() !== null) return false;
     return silence > downAfterMs + electionTimeoutMs || this.winsTies(now);
+  }
+
+  /** This member was the primary until its restart, and a majority of others has less data. */
+  private returnsWithMost(now: number): boolean {
+    const { host, promise } = this;
+    const wasPrimary = this.votedFor === this.settings.id && promise.sinceMs === this.startedMs;
+    if (!wasPrimary || host.takesShortPromises !== true || !host.isEligible()) return false;
+    const isBehind = ([, { epoch, rank }]: [string, Peer]): boolean =>
+      epoch === this.epoch && compareRanks(rank, host.rank()) < 0;
+    return this.livePeers(now).filter(isBehind).length >= this.majority;
   }
 
   /** A live member could take writes, but lacks data that this one has. */
@@ -488,7 +517,7 @@ export class Election {
     const own = tieKey(this.settings.id, host.isEligible());
     // Operators expect a predictable first election, so a short stall must not decide it.
     const patienceMs = this.highestEpoch === 0 ? downAfterMs : 3 * heartbeatMs;
-    for (const [id, { heardMs, isEligible, mayStand, rank }] of this.peers) {
+    for (const [id, { heardMs, isEligible, mayStand, rank }] of this.livePeers(now)) {
       if (!mayStand || now - heardMs > patienceMs) continue;
       if (compareRanks(rank, host.rank()) === 0 && tieKey(id, isEligible) < own) return false;
     }
@@ -539,7 +568,9 @@ export class Election {
   }
 
   private count(): void {
-    if (this.accepted.size < this.majority || !this.isVouchedFor) return;
+    // A hand-over's target and a primary know that no promise of theirs binds them.
+    const isBound = this.isNew(this.phaseSinceMs) && !this.isSucceeding && !this.isStandingAgain;
+    if (this.accepted.size - Number(isBound) < this.majority || !this.isVouchedFor) return;
     if (this.phase === "preCandidate") this.stand(this.lastReason);
     else if (this.isStandingAgain) this.countAsPrimary();
     // Votes can arrive after a later election, whose winner may have sent data already.

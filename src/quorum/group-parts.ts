@@ -41,7 +41,7 @@ export type GroupParts = DataParts & {
   readonly clock: Clock;
   readonly random: RandomSource;
   readonly timers: Timers;
-  readonly links: Pick<Mesh, "isLinked" | "isMismatched" | "seemsCrashed">;
+  readonly links: Pick<Mesh, "isLinked" | "isMismatched" | "seemsCrashed" | "hasRestarted">;
   newId(): string;
   /** False with `replica-priority 0`. */
   mayBePrimary(): boolean;

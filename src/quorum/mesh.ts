@@ -8,7 +8,7 @@
  * The dialler proves itself first, so a stranger who connects learns nothing about the secret.
  * Leases and majorities depend on the shared settings, so members that disagree on them do not
  * link. A nonce also names the version of its member's protocol. The newer member decides whether
- * it can work with the older.
+ * it can work with the older. And it names the member's process, so that a restart is noticed.
  */
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import { hostOf, normalIp } from "../base/ip-address.ts";
@@ -71,6 +71,9 @@ type Peer = {
   mismatchMs: number;
   /** Since its last link: it has closed that one, and then a dial has failed too. */
   loss: "none" | "closed" | "refused";
+  /** The process of its last link, and when that process first linked. */
+  process: string;
+  startedMs: number;
 };
 
 const OLD_SCOPES =
@@ -79,6 +82,11 @@ const OLD_SCOPES =
 /** 0 for a member that is too old. */
 function protocolOf(nonce: string): number {
   return Number(/\+v(\d+)/.exec(nonce)?.[1] ?? nonce.endsWith(FIRST_SUFFIX));
+}
+
+/** Empty for a member that names none. */
+function processOf(nonce: string): string {
+  return /\+p(\w+)/.exec(nonce)?.[1] ?? "";
 }
 
 export class Mesh {
@@ -91,6 +99,8 @@ export class Mesh {
   private readonly open = new Map<string, Wire>();
   private readonly peers = new Map<string, Peer>();
   private isGathering = false;
+  /** The first nonce of this process names it. */
+  private process: string | null = null;
 
   constructor(parts: MeshParts) {
     const { clock, network, roster, timers } = parts;
@@ -98,7 +108,8 @@ export class Mesh {
     for (const member of roster.members.filter((one) => one !== roster.self)) {
       const dialer = new PeerDialer({ network, after: (ms, run) => timers.after(ms, run) });
       const times = { triedMs: clock.monotonicMs(), mismatchMs: Number.NEGATIVE_INFINITY };
-      this.peers.set(member.id, { member, dialer, giveUp: null, loss: "none", ...times });
+      const unknown = { loss: "none", process: "", startedMs: Number.NEGATIVE_INFINITY } as const;
+      this.peers.set(member.id, { member, dialer, giveUp: null, ...unknown, ...times });
     }
   }
 
@@ -110,6 +121,11 @@ export class Mesh {
 
   seemsCrashed(id: string): boolean {
     return this.peers.get(id)?.loss === "refused";
+  }
+
+  /** A new process of the member has linked after this time. */
+  hasRestarted(id: string, sinceMs: number): boolean {
+    return (this.peers.get(id)?.startedMs ?? sinceMs) > sinceMs;
   }
 
   isLinked(id: string): boolean {
@@ -185,10 +201,12 @@ export class Mesh {
 
   private begin(link: Link, peer: string): LinkHandler {
     const { clock, newId, roster } = this.parts;
+    const id = newId();
+    this.process ??= id;
     const wire: Wire = {
       link,
       isDialled: peer !== "",
-      nonce: `${newId()}+v${PROTOCOL}${FIRST_SUFFIX}`,
+      nonce: `${id}+v${PROTOCOL}+p${this.process}${FIRST_SUFFIX}`,
       stage: "hello",
       peer,
       peerNonce: "",
@@ -273,15 +291,23 @@ export class Mesh {
     const isPreferred = ({ isDialled, peer }: Wire): boolean => isDialled === peer > roster.self.id;
     if (older !== undefined && isPreferred(older) && !isPreferred(wire)) return false;
     if (older !== undefined) this.close(older);
+    this.adopt(wire);
+    return true;
+  }
+
+  private adopt(wire: Wire): void {
+    const peer = this.peers.get(wire.peer)!;
     wire.stage = "open";
-    if (wire.isDialled) this.peers.get(wire.peer)!.dialer.confirm();
+    if (wire.isDialled) peer.dialer.confirm();
     const address = normalIp(hostOf(wire.link.remote));
     if (address !== null) this.addresses.set(wire.peer, address);
     this.open.set(wire.peer, wire);
     this.problems.delete(wire.peer);
-    this.peers.get(wire.peer)!.loss = "none";
+    peer.loss = "none";
+    const process = processOf(wire.peerNonce);
+    if (process !== peer.process) peer.startedMs = this.parts.clock.monotonicMs();
+    peer.process = process;
     this.parts.linked(wire.peer);
-    return true;
   }
 
   private prove(wire: Wire): void {

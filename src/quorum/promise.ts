@@ -1,7 +1,7 @@
 /**
  * A voter's promise to the primary that it has last heard: to vote for nobody else for
  * `downAfterMs`. A heartbeat may ask for a short promise. That one ends early if the primary seems
- * to have crashed, but only for a candidate that was in sync.
+ * to have crashed or has restarted, but only for a candidate that was in sync.
  *
  * A firewall can make a live primary look crashed, so safety rests on `boundUntilMs` alone: the
  * primary acknowledges nothing beyond it (`lease.ts`).

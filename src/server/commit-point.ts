@@ -15,6 +15,8 @@ export type CommitPoint = {
    * as committed. Check this after `isCommitted`.
    */
   readonly hasAbandoned: boolean;
+  /** Moves `tail` without a change, so that a reply can wait for a commit of its own. */
+  addEmptyEntry(): void;
   /** Called many times a second, between commands. */
   tick(): void;
   /**

@@ -26,6 +26,7 @@ import type { SlowLog } from "../observe/slow-log.ts";
 import type { ThreadLoads } from "../observe/thread-loads.ts";
 import { Reply } from "../protocol/reply.ts";
 import { ClusterMap } from "../topology/cluster-map.ts";
+import { SharedCommitLease } from "../topology/commit-lease.ts";
 import { GroupMap } from "../topology/group-map.ts";
 import type { Router } from "../topology/redirect.ts";
 import type { Topology } from "../topology/slot-map.ts";
@@ -163,7 +164,8 @@ export class ThreadContext implements Server {
       : null;
     this.router = this.topology ?? this.cluster;
     const roster = rosterOf(parts.config);
-    const groups = roster === null ? null : new GroupMap(roster, parts.store.clock);
+    const { clock, control } = parts.store;
+    const groups = roster && new GroupMap(roster, clock, new SharedCommitLease(control));
     this.groups = groups;
     if (groups !== null) {
       this.store.isForeign = (_slot, source, start, end) => {

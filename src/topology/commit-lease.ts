@@ -57,6 +57,11 @@ export class SharedCommitLease {
     return Atomics.add(this.control, H_LOST_LEASES, 0);
   }
 
+  /** Like `losses`, but cheaper, and without its order. */
+  get earlierLosses(): number {
+    return Atomics.load(this.control, H_LOST_LEASES);
+  }
+
   hasLapsed(clock: Clock): boolean {
     const { leases } = this;
     if (leases[COMMIT_LEASE * LEASE_DOUBLES] === 0) return false;

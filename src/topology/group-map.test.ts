@@ -13,7 +13,7 @@ test("every short key belongs to the scope whose prefix it has", () => {
   for (let count = 1; count <= prefixes.length; count++) {
     const some = prefixes.slice(0, count).sort();
     const roster = { groups: some.map((prefix) => ({ prefix })) } as unknown as Roster;
-    const map = new GroupMap(roster, {} as Clock);
+    const map = new GroupMap(roster, {} as Clock, {} as never);
     for (const key of keys) {
       const wanted = some.findLastIndex((prefix) => key.startsWith(prefix));
       assert.equal(map.groupOf(latin1Bytes(`a${key}ab`), 1, 1 + key.length), wanted, key);

@@ -9,6 +9,7 @@ import { hostAndPort, type Roster } from "../config/roster.ts";
 import type { Clock } from "../env/env.ts";
 import { sha1Hex } from "../env/sha1.ts";
 import { SCOPES_MAX } from "../limits.ts";
+import type { SharedCommitLease } from "./commit-lease.ts";
 import { LEASE_DOUBLES, leaseLeftMs } from "./lease.ts";
 
 /** The group of the keys outside all scopes. Its owner is the primary. */
@@ -62,6 +63,10 @@ const READONLY = "READONLY You can't write against a read only replica.";
 const PRIMARY_FENCED = "NOREPLICAS primary lost quorum; writes fenced";
 const WRITER_FENCED = "NOREPLICAS scope writer lost quorum; writes fenced";
 
+export function isFenced(refusal: string | null): boolean {
+  return refusal === PRIMARY_FENCED || refusal === WRITER_FENCED;
+}
+
 /** A member's name in the form of a Sentinel's id: 40 hexadecimal digits. */
 export function sentinelId(id: string): string {
   return sha1Hex(latin1Bytes(id));
@@ -71,16 +76,20 @@ export class GroupMap {
   readonly roster: Roster;
   view: GroupsView;
   private readonly clock: Clock;
+  private readonly commitLease: SharedCommitLease;
   readonly prefixes: readonly Uint8Array[];
   /** For writes whose replies have not left yet: the lease that ends first, and its group or -1. */
   private admittedGroup = -1;
   private readonly admittedLease = new Float64Array(LEASE_DOUBLES);
+  /** The count of lost leases before the first of those writes. */
+  private admittedLosses = 0;
   /** By session: epoch * GROUPS_MAX + group of its last write. */
   private readonly lastWrites = new WeakMap<object, number>();
 
-  constructor(roster: Roster, clock: Clock) {
+  constructor(roster: Roster, clock: Clock, commitLease: SharedCommitLease) {
     this.roster = roster;
     this.clock = clock;
+    this.commitLease = commitLease;
     this.prefixes = roster.groups.map(({ prefix }) => latin1Bytes(prefix));
     const vacant = { owner: "", epoch: 0, state: "stable", isOpen: false, target: "" } as const;
     this.view = {
@@ -182,6 +191,7 @@ export class GroupMap {
     const untilUnixMs = leases[group * LEASE_DOUBLES + 1]!;
     const hasEnded = !mustFinish && !this.hasMajority(group);
     if (!rows[group]!.isOpen || hasEnded) return this.refusal(group);
+    if (this.admittedGroup < 0) this.admittedLosses = this.commitLease.earlierLosses;
     if (this.admittedGroup < 0 || untilMs < this.admittedLease[0]!) {
       this.admittedGroup = group;
       this.admittedLease[0] = untilMs;
@@ -222,14 +232,26 @@ export class GroupMap {
     return refusal === READONLY && isKnown ? `REDIRECT ${this.addressOf(owner)}` : refusal;
   }
 
+  /** Writes were admitted, and their replies have not left yet. */
+  get hasAdmitted(): boolean {
+    return this.admittedGroup >= 0;
+  }
+
+  /** The short lease does not cover those replies at this moment. */
+  get awaitsRenewal(): boolean {
+    return this.hasAdmitted && this.commitLease.hasLapsed(this.clock);
+  }
+
   /**
-   * True if a lease ran out between `admit` and now, as when the process was stopped in between.
-   * Another member may be the writer already, so the caller must not acknowledge those writes.
+   * True if a lease ran out between `admit` and now, as when the process was stopped in between,
+   * or with `countsLosses` was given up. Another member may be the writer already, so the caller
+   * must not acknowledge those writes.
    */
-  takeLapse(): boolean {
+  takeLapse(countsLosses = false): boolean {
     const group = this.admittedGroup;
     if (group < 0) return false;
     this.admittedGroup = -1;
+    if (countsLosses && this.commitLease.losses !== this.admittedLosses) return true;
     this.clock.refresh();
     return this.leftMs(this.admittedLease, 0) === 0 && this.leaseLeftMs(group) === 0;
   }

@@ -24,6 +24,7 @@ export class PieceMerge {
   /** Logs the piece that was read last. */
   append(): void {
     const { log, ring } = this;
+    if (ring.start === ring.end) return;
     const start =
       this.isWithin || ring.database === this.database ? ring.start : this.selectFirst();
     log.append(ring.source, ring.view, start, ring.end);

@@ -98,6 +98,7 @@ export class Producer {
       lag: mayLag ? new ReplicaLag(end, context) : null,
       journal: () => (journals.current?.ring === ring ? journals.current : null),
       wakeReader: () => parts.wake(reader),
+      isFull: () => this.flushLater(end),
     });
     return writer;
   }

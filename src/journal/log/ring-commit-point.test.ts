@@ -7,7 +7,7 @@ test("writes that come during a commit wake the journal once, when that commit r
   const ring = makeRing(64);
   const [writer, reader] = [new RingWriter(ring, 1), new RingReader(ring)];
   let wakes = 0;
-  const host = { committer: null, journal: () => null, wakeReader: () => wakes++ };
+  const host = { committer: null, journal: () => null, wakeReader: () => wakes++, isFull() {} };
   const point = new RingCommitPoint(writer, { wait() {}, now: () => 0 }, host);
   const bytes = new Uint8Array(8);
   const write = (): boolean => {

@@ -12,6 +12,8 @@ export type CommitHost = {
   journal(): Journal | null;
   /** Wakes the thread that keeps the journal. */
   wakeReader(): void;
+  /** An entry did not fit in the ring. */
+  isFull(): void;
   /** Null on the journal's thread, and wherever only that thread can commit. */
   readonly committer: Committer | null;
   /** Lets writes skip a stalled commit. Set only in an embedded store, and not on the owner. */
@@ -59,6 +61,11 @@ export class RingCommitPoint implements CommitPoint {
 
   get hasAbandoned(): boolean {
     return this.ring.abandons !== this.settledAbandons;
+  }
+
+  addEmptyEntry(): void {
+    if (this.ring.appendEmpty()) this.host.wakeReader();
+    if (this.ring.isWaiting) this.host.isFull();
   }
 
   /**

@@ -194,6 +194,11 @@ export class RingWriter extends RingEnd {
     return this.wakesReader();
   }
 
+  /** Like `append`, for an entry without bytes. Its flag keeps the first word from being 0. */
+  appendEmpty(): boolean {
+    return this.append(this.u8, this.view, 0, 0, 0, -1, ASIDE);
+  }
+
   /** Like `append`, for an entry in parts that the caller will not change. They are not copied. */
   adopt(parts: readonly Uint8Array[], database: number, slot: number, flags: number): boolean {
     const about = flags | (database << DATABASE_SHIFT);

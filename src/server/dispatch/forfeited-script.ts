@@ -67,7 +67,9 @@ export class ForfeitedScript {
     this.caller = null;
     if (!wasLate) return;
     const { groups, store, syncGuard } = this.context;
-    if (this.lease.forfeits === this.forfeits || this.followsWrite || !store.needsCommit) return;
+    // In a quorum, the reply of a script that may write needs the lease even without a change.
+    const needsLease = store.needsCommit || groups?.hasAdmitted === true;
+    if (this.lease.forfeits === this.forfeits || this.followsWrite || !needsLease) return;
     reply.truncate(this.mark);
     reply.error(FORFEITED);
     store.needsCommit = false;

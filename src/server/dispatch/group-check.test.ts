@@ -12,7 +12,8 @@ const commands = new CommandTable(COMMANDS);
 function needsStreams(line: string): boolean {
   const clock = { unixMs: 1000, monotonicMs: () => 0 };
   const listed = ["", "other:", "own:"].map((prefix) => ({ prefix, writer: "" }));
-  const groups = new GroupMap({ groups: listed, self: { id: "a" } } as never, clock as never);
+  const roster = { groups: listed, self: { id: "a" } };
+  const groups = new GroupMap(roster as never, clock as never, {} as never);
   const rows = groups.view.rows.map((row, group) => ({ ...row, isOpen: group === 2 }));
   groups.view = { ...groups.view, rows, leases: groups.view.leases.fill(5000) };
   const replicationStatus = new Map<string, number>();

@@ -6,7 +6,7 @@ import { type Command, LOCKS_QUEUED, LOCKS_SCRIPT } from "../../commands/core/co
 import { FLAG_READONLY, FLAG_WRITE } from "../../commands/core/flags.ts";
 import { KEY_RO, KeyList } from "../../commands/core/key-specs.ts";
 import type { Session } from "../../commands/core/session.ts";
-import { type GroupRow, PRIMARY_GROUP } from "../../topology/group-map.ts";
+import { type GroupRow, isFenced, PRIMARY_GROUP } from "../../topology/group-map.ts";
 import type { ThreadContext } from "../context.ts";
 import { usesData } from "./sync-guard.ts";
 
@@ -31,6 +31,28 @@ export function groupRefusal(
     if (refusal !== null) return refusal;
   }
   return null;
+}
+
+/**
+ * Admits a script that may write as a write, since its reply may rest on a write that it has left
+ * out. As in Redis, a follower runs it up to its first write. With scopes, its keys admit it.
+ */
+export function scriptRefusal(
+  context: ThreadContext,
+  session: Session,
+  keyCount: number,
+): string | null {
+  const { groups, mustFinish, replication } = context;
+  if (groups === null || session.isApplying || replication.primary !== null) return null;
+  if (groups.isDivided && (keyCount > 0 || !groups.isOwn(PRIMARY_GROUP))) return null;
+  return groups.admit(PRIMARY_GROUP, mustFinish);
+}
+
+/** Admits a request that has waited. Only a missing majority counts as a refusal. */
+export function fencedRefusal(context: ThreadContext, session: Session, args: Args): string | null {
+  const command = context.commands.resolve(args, 0);
+  const refusal = command && groupRefusal(context, session, command, args);
+  return isFenced(refusal) ? refusal : null;
 }
 
 export function isScopeRedirect(refusal: string): boolean {

@@ -34,7 +34,7 @@ import type { Script, ScriptCaller, ScriptEngine } from "../scripts.ts";
 import type { CallCounts } from "./call-counts.ts";
 import { ForfeitedScript } from "./forfeited-script.ts";
 import { STALE } from "./gate.ts";
-import { groupRefusal } from "./group-check.ts";
+import { groupRefusal, scriptRefusal } from "./group-check.ts";
 import { awayFromLibrary } from "./library-thread.ts";
 import type { LockedCalls } from "./locked-calls.ts";
 import type { MemoryGate } from "./memory-gate.ts";
@@ -270,14 +270,17 @@ export class ScriptCalls implements ScriptCaller {
     const isReadCommand = (command.flagBits & FLAG_READONLY) !== 0;
     // Upstash lets FCALL_RO call any function, and refuses only its writes.
     const needsFlag = isReadCommand && !(session.isHttp && script.isFunction);
-    const refusal = this.refusalOf(session, flags, needsFlag, isOutOfMemory);
+    const isReadOnly = isReadCommand || flags?.has("no-writes") === true;
+    const refusal =
+      this.refusalOf(session, flags, needsFlag, isOutOfMemory) ??
+      (isReadOnly ? null : scriptRefusal(context, session, nested.keys.count));
     host.show(session, command, args);
     if (refusal !== null) {
       reply.error(refusal);
       return;
     }
     this.session = session;
-    this.isReadOnly = isReadCommand || flags?.has("no-writes") === true;
+    this.isReadOnly = isReadOnly;
     this.hasWritten = false;
     this.written.begin();
     this.isOutOfMemory = isOutOfMemory && flags?.has("allow-oom") !== true;

@@ -48,6 +48,8 @@ export type BlockedHost = {
   /** Calls `run` on this thread after `ms`. Returns a function that cancels it. */
   after(ms: number, run: () => void): () => void;
   readClock(): void;
+  /** Admits a blocked write again. Returns the error if this quorum member has lost its lease. */
+  readmit(id: number, request: Args): string | null;
 };
 
 /** `endMs` uses the monotonic clock, since the system clock may be adjusted. */
@@ -247,6 +249,15 @@ export class BlockedSessions {
     } else if (asked === UNBLOCK_BY_ERROR)
       session.waits.unblock((reply: Reply) => reply.error(UNBLOCKED));
     else if (entry.failure) session.waits.unblock((reply: Reply) => reply.error(entry.failure!));
-    else session.waits.unblock((reply: Reply) => block.timedOut(reply));
+    else session.waits.unblock((reply: Reply) => this.writeTimeout(session, block, reply));
+  }
+
+  /** "Nothing has come" is the reply to a write, so in a quorum it needs the lease. */
+  private writeTimeout(session: BlockedClient, block: Block, reply: Reply): void {
+    const { words } = block;
+    const isLeased = this.context.groups !== null && words !== undefined;
+    const refusal = isLeased ? this.host.readmit(session.id, argsOf(words)) : null;
+    if (refusal === null) block.timedOut(reply);
+    else reply.error(refusal);
   }
 }

@@ -662,6 +662,7 @@ export class ClientSession
   }
 
   login(user: SessionUser): void {
+    if (user !== this.user) this.subscriptions.leaveUser(this.user);
     this.state.user = user;
     this.state.isAuthenticated = true;
     this.updateSlowPath();

@@ -13,6 +13,7 @@ import { REPLY_BYTES_MAX } from "../../limits.ts";
 import { CLASS_PUBSUB, CLASS_REPLICA, type ClientTotals } from "../../observe/client-table.ts";
 import { statIndex } from "../../observe/counters.ts";
 import type { Reply } from "../../protocol/reply.ts";
+import type { GroupMap } from "../../topology/group-map.ts";
 import type { ThreadContext } from "../context.ts";
 import { type Awaited, type HeldReplies, type HeldTarget, SHORT_BYTES } from "./held-replies.ts";
 import { type BufferLimits, SMALL_BYTES } from "./memory-pressure.ts";
@@ -137,7 +138,7 @@ export class SessionOutput implements HeldTarget {
       if (this.awaited !== "commands in flight")
         this.awaited = this.held.isBehind ? "changes" : "nothing";
     }
-    if (server.groups?.takeLapse()) owner.destroy();
+    if (server.groups !== null) this.checkLease(server.groups);
     if (this.isGone) {
       reply.discard();
       return this.isClosed;
@@ -165,6 +166,22 @@ export class SessionOutput implements HeldTarget {
     if (pending > 0) this.check(pending);
     if (!this.isClosed) this.limitReply();
     return this.isPaused || this.isClosed;
+  }
+
+  /**
+   * In a quorum, the replies to all writes of this turn need the short lease, even if nothing has
+   * changed: a successor may have other data. Without it they wait for a commit, which checks the
+   * lease again. With `min-sync-replicas`, both leases are the same.
+   */
+  private checkLease(groups: GroupMap): void {
+    const { commitPoint, syncGuard } = this.owner.server;
+    const isAsync = syncGuard.needed === 0;
+    if (isAsync && groups.awaitsRenewal) {
+      commitPoint?.addEmptyEntry();
+      this.awaited = "changes";
+    }
+    // This comes last: the journal closes the clients of a loss only if it sees their entries.
+    if (groups.takeLapse(isAsync)) this.abandon();
   }
 
   private countWrite(bytes: number): void {

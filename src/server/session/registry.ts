@@ -23,6 +23,7 @@ import type { ThreadContext } from "../context.ts";
 import { yieldingBarrier } from "../dispatch/barrier.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { BUFFERS_SHORT } from "../dispatch/gate.ts";
+import { fencedRefusal } from "../dispatch/group-check.ts";
 import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
 import { Ahead } from "../dispatch/read-ahead.ts";
 import type { MemoryGuard } from "../dispatch/slow-path.ts";
@@ -33,6 +34,7 @@ import { ClientSession } from "./client-session.ts";
 import { moveToFirstThread } from "./first-thread.ts";
 import { HeldReplies } from "./held-replies.ts";
 import { closeKilled } from "./lifecycle.ts";
+import { hasLostAccess } from "./lost-access.ts";
 import { MemoryPressure } from "./memory-pressure.ts";
 import type { Monitors } from "./monitors.ts";
 import { SessionMoves, type SessionPipe } from "./moves.ts";
@@ -175,6 +177,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       sessions: this.sessions,
       after: (ms, run) => host.after(ms, run),
       readClock: () => dispatcher.readClock(),
+      readmit: (id, request) => fencedRefusal(context, this.sessions.get(id)!, request),
     });
     this.ownCalls = new OwnCalls(context, {
       soon: (run) => host.soon(run),
@@ -591,21 +594,13 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   /**
-   * A user was added, removed or changed. Closes the user's sessions if the user was removed, or if
-   * they subscribe to channels that the user may not use.
+   * A user was added, removed or changed. Closes the sessions that have lost their access by that.
    */
   userChanged(name: string): void {
     const users = this.context.services.users as Users;
     for (const session of this.sessions.values()) {
-      if (session.user.name !== name || session.user === APPLICATION) continue;
-      const user = users.find(name);
-      const [channels, patterns, shardChannels] = session.subscriptions.names;
-      const isHeard =
-        user === session.user &&
-        [...channels, ...shardChannels].every((one) => user.mayUseChannel(one, false)) &&
-        [...patterns].every((one) => user.mayUseChannel(one, true));
-      if (isHeard) session.updateSlowPath();
-      else session.closeForUser();
+      if (hasLostAccess(session, name, users.find(name))) session.closeForUser();
+      else if (session.user.name === name) session.updateSlowPath();
     }
     // Deferred: the turn that ran ACL SETUSER may still be in progress.
     this.host.soon(() => this.recheckBlocked(name));

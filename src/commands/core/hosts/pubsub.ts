@@ -1,4 +1,5 @@
 import type { Args } from "../../../base/args.ts";
+import type { SessionUser } from "./server.ts";
 
 export const CHANNEL = 0;
 export const PATTERN = 1;
@@ -19,6 +20,26 @@ export class Subscriptions {
   ];
   /** JavaScript heap for these names, and for the prefixes that the client tracks. */
   bytes = 0;
+  /** By kind and name: the users of the subscriptions that were made before the last login. */
+  private earlierUsers: readonly Map<string, SessionUser>[] | null = null;
+
+  /** The client logs in again. Its subscriptions go on resting on the rights of this user. */
+  leaveUser(user: SessionUser): void {
+    if (this.isEmpty) return;
+    this.earlierUsers ??= this.names.map(() => new Map());
+    for (const [kind, users] of this.earlierUsers.entries())
+      for (const name of this.names[kind]!) users.getOrInsert(name, user);
+  }
+
+  /** Undefined if the client's current user has subscribed. */
+  earlierUser(kind: ChannelKind, name: string): SessionUser | undefined {
+    return this.earlierUsers?.[kind]?.get(name);
+  }
+
+  delete(kind: ChannelKind, name: string): void {
+    this.names[kind].delete(name);
+    this.earlierUsers?.[kind]?.delete(name);
+  }
 
   /** Channels and patterns, as replies count them; shard channels are counted apart. */
   count(kind: ChannelKind): number {
