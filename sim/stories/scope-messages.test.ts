@@ -33,6 +33,22 @@ function publishAll(server: SimServer, key: string, tag: string): string[] {
   return ["plain", "shard", "multi", "script"].map((way) => `${tag} ${way}`);
 }
 
+for (const [name, scopes] of Object.entries({ "a primary": "", "a scope's owner": "p:=n1|n2" })) {
+  test(`${name} that replays its append-only file publishes nothing, and shows no command`, () => {
+    const { servers, stage } = scoped(scopes, { appendonly: "yes" });
+    const [member] = servers;
+    publishAll(member, "p:k", "old");
+    member.kill();
+    member.start();
+    const [heard, monitor] = [listen(member), member.open(0)];
+    monitor.send([["MONITOR"]]);
+    assert.match(String(member.ask("GET", "p:k")), /^-LOADING/);
+    stage.until(() => (member.ask("GET", "p:k") === "1" ? null : "it is loading"));
+    assert.deepEqual(heard(), []);
+    assert.doesNotMatch(String(monitor.values), /"SET"/);
+  });
+}
+
 for (const sync of [0, 1]) {
   test(`members that own several scopes are heard once, with min-sync-replicas ${sync}`, (t) => {
     expectMark(t, "two followers get one frame");

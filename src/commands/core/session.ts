@@ -71,6 +71,8 @@ export type Session = {
   readonly isStream?: boolean;
   /** Its commands come from a log, and are never refused. */
   readonly isApplying: boolean;
+  /** That log is the append-only file, so its commands have been heard and seen before. */
+  readonly isReplayingFile?: boolean;
   /** For a log: the defaults of new filters, in place of the configured ones. */
   readonly filterDefaults?: FilterDefaults;
   /** For a log whose writer may have had other defaults. */

@@ -17,6 +17,7 @@ const FLAGS: readonly CommandFlag[] = ["pubsub", "loading", "stale"];
 
 /** Publishes locally, to replicas and to the cluster. Returns the number of local receivers. */
 function publish(session: Session, args: Args, kind: ChannelKind): number {
+  if (session.isReplayingFile === true) return 0;
   const { db, isApplying, isNested, server } = session;
   const isSharded = kind === SHARD_CHANNEL;
   if (server.cluster?.hasOthers(isSharded) === true) {

@@ -152,6 +152,7 @@ export class AppendOnly {
     }
     const { notes } = this;
     const session = new ApplySession(context, dispatcher);
+    session.isReplayingFile = true;
     session.filterGuesses = guesses;
     this.hasDefaultsNote = false;
     const room = new ReplayRoom(this.parts);

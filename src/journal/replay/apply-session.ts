@@ -37,6 +37,7 @@ export class ApplySession implements Session {
   noEvict = true;
   readonly isMonitoring: boolean = false;
   readonly isApplying: boolean = true;
+  isReplayingFile = false;
   filterDefaults: FilterDefaults = STANDARD_FILTER_DEFAULTS;
   filterGuesses?: FilterGuesses;
   followed?: NonNullable<Session["followed"]>;

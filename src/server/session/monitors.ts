@@ -58,7 +58,7 @@ export class Monitors {
   /** The prepared command has run. `caller` is shown in place of the address. */
   ran(session: Session, caller?: string): void {
     // RESET may have ended the last monitor.
-    if (!this.isOn) return;
+    if (!this.isOn || session.isReplayingFile === true) return;
     const { context, counts, events } = this;
     const line = this.isTooLong ? null : this.finishLine(session, caller);
     for (let thread = 0; thread < counts.length; thread++) {
