@@ -137,15 +137,23 @@ function collector(): Collect {
   return collect;
 }
 
+/** The flag applies to the whole process, so another thread may reset it too early. */
+const COLLECTOR_TRIES = 100;
+
+/** Leaves V8's flags as they were, since the process may be an application's. */
 function findCollector(): Collect {
+  const take = (): Collect | undefined => runInNewContext("globalThis.gc");
+  let found = take();
   try {
-    // The flag is the process's, and all threads may come here in the same moment: it stays set.
-    setFlagsFromString("--expose-gc");
-    return runInNewContext("gc") as Collect;
+    for (let tries = 0; found === undefined && tries < COLLECTOR_TRIES; tries++) {
+      setFlagsFromString("--expose-gc");
+      found = take();
+      setFlagsFromString("--no-expose-gc");
+    }
   } catch {
     // Bun before 1.5 does not know V8's flag.
-    return () => {};
   }
+  return found ?? (() => {});
 }
 
 /** Of this thread's event loop. A test runner may have replaced the global `performance`. */
