@@ -23,6 +23,32 @@ describe("two of ours and one redis-server", needs("redis-server", "redis-cli"),
   const say = async (client: RespClient, line: string): Promise<string> =>
     show((await client.call(...line.split(" "))).reply);
 
+  test("a transaction's shard channel counts as one of its slots", async () => {
+    for (const node of nodes) {
+      const client = await node.connect();
+      let owned = 0;
+      while ((await say(client, `GET k${owned}`)).startsWith("-")) owned++;
+      const exec = async (channel: string): Promise<string> => {
+        for (const line of ["MULTI", `SPUBLISH ${channel} a`, `GET k${owned}`])
+          await say(client, line);
+        return say(client, "EXEC");
+      };
+      let other = owned + 1;
+      while ((await say(client, `GET k${other}`)).startsWith("-")) other++;
+      assert.match(await exec(`k${other}`), /^-CROSSSLOT/);
+      assert.match(await exec(`{k${owned}}`), /^\*/);
+      client.close();
+    }
+  });
+
+  test("CLUSTER NODES shows a new announced port at once", async () => {
+    const client = await nodes[0]!.connect();
+    const set = (port: number) => ["CONFIG", "SET", "cluster-announce-port", String(port)];
+    const [, shown] = await client.pipeline([set(1234), ["CLUSTER", "NODES"], set(0)]);
+    assert.match(show(shown!.reply), /:1234@/);
+    client.close();
+  });
+
   test("what one node publishes, clients of all get, in order", async () => {
     const listeners: RespClient[] = [];
     for (const node of nodes) {

@@ -271,9 +271,13 @@ export class Exec {
       const command = this.commandOf(transaction, index);
       const args = transaction.request(index);
       const set = lockSetOf(command, args);
-      if (!isForKeys(command, set) && set !== LOCKS_SCRIPT) continue;
-      nested.findKeys(command, args);
-      const refusal = route.add(args, nested.keys, routingOf(session, command));
+      let refusal: string | null = null;
+      if (isForKeys(command, set) || set === LOCKS_SCRIPT) {
+        nested.findKeys(command, args);
+        refusal = route.add(args, nested.keys, routingOf(session, command));
+      } else if (command.spec.group === "pubsub" && command.spec.keys && args.count > 1) {
+        refusal = route.addChannel(args);
+      }
       if (refusal !== null) return refusal;
     }
     return route.decide();

@@ -3,6 +3,7 @@
  * pass. The check under the locks decides a migrating slot by which keys are present.
  */
 import type { Args } from "../../base/args.ts";
+import { keySlot } from "../../base/crc16.ts";
 import type { Command } from "../../commands/core/command.ts";
 import { FLAG_WRITE } from "../../commands/core/flags.ts";
 import type { KeyList } from "../../commands/core/key-specs.ts";
@@ -93,14 +94,13 @@ export class Route {
    */
   add(args: Args, keys: KeyList, routing: number): string | null {
     const { context, session } = this;
-    const { cluster, config } = context;
+    const { cluster } = context;
     // A command from a file or a primary was routed when it first ran.
     if (keys.count === 0 || session.node < 0) return null;
     const slot = args.slot[keys.at[0]!]!;
     const refusal = redirectOfKeys(context, session, args, keys, routing);
     if (refusal !== null) return refusal;
-    if (this.slot >= 0 && this.slot !== slot && !config.ownersCrossSlot) return CROSSSLOT;
-    this.slot = slot;
+    if (!this.enter(slot)) return CROSSSLOT;
     this.routing |= routing;
     if (cluster?.isOpen(slot) !== true) return null;
     const db = context.store.databases[session.db]!;
@@ -111,6 +111,18 @@ export class Route {
       if (db.find(args, i) !== 0) this.here++;
     }
     return null;
+  }
+
+  /** Like `add`, for a shard channel in argument 1. Its command redirects by itself. */
+  addChannel(args: Args): string | null {
+    const slot = keySlot(args.source(1), args.start[1]!, args.end[1]!);
+    return this.context.config.ownersCrossSlot || this.enter(slot) ? null : CROSSSLOT;
+  }
+
+  private enter(slot: number): boolean {
+    if (this.slot >= 0 && this.slot !== slot && !this.context.config.ownersCrossSlot) return false;
+    this.slot = slot;
+    return true;
   }
 
   /** The error for all the requests together, or null. */
