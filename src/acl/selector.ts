@@ -235,6 +235,14 @@ export class Selector {
     return this.hasAllKeys || this.isKeyAllowed(args, i, KEY_ACCESS);
   }
 
+  /** Whatever commands it allows. */
+  mayKnowKey(key: string): boolean {
+    if (this.hasAllKeys) return true;
+    for (const { text, use } of this.keys.values())
+      if ((use & READ) !== 0 && globMatchText(text, key, false)) return true;
+    return false;
+  }
+
   /** Whether a channel may be used. A pattern must be one of the rules itself. */
   mayUse(channel: string, isPattern: boolean): boolean {
     if (this.hasAllChannels) return true;

@@ -151,6 +151,10 @@ export class User {
     return this.selectors.some((selector) => selector.mayReadKey(command, args, i));
   }
 
+  mayKnowKey(key: string): boolean {
+    return this.selectors.some((selector) => selector.mayKnowKey(key));
+  }
+
   mayUsePrefixes(command: string, prefixes: readonly string[], writes: boolean): boolean {
     return this.selectors.some((selector) => selector.mayUsePrefixes(command, prefixes, writes));
   }

@@ -18,15 +18,14 @@ const UINT64_MAX = 2n ** 64n - 1n;
 
 /**
  * Bytes of "100", "64k" (thousands), "64kb" (1024s), "1gb" and so on, in either case; undefined for
- * anything else. As in Redis no digits count as 0, digits beyond 64 bits as 2^64 - 1, and the
- * product with the unit wraps at 64 bits.
+ * anything else. As in Redis no digits count as 0, and an amount beyond 64 bits as 2^64 - 1.
  */
 export function parseMemory(text: string): bigint | undefined {
   const [, digits = "", unit = ""] = /^([0-9]*)(.*)$/s.exec(text) ?? [];
   const factor = UNITS.get(unit.toLowerCase());
   if (factor === undefined || digits.length > DIGITS_MAX) return undefined;
-  const amount = BigInt(digits);
-  return BigInt.asUintN(64, (amount > UINT64_MAX ? UINT64_MAX : amount) * factor);
+  const bytes = BigInt(digits) * factor;
+  return bytes > UINT64_MAX ? UINT64_MAX : bytes;
 }
 
 /** A whole number of bytes as "512B", "1.50K", "12.00M", "3.10G", "1.00T" or "1.00P". */

@@ -160,10 +160,11 @@ describe("CONFIG SET", () => {
     assert.equal(error(["timeout", "1", "port"]), "ERR syntax error");
   });
 
-  test("an alias beside its own name is no duplicate, and the later one counts", () => {
-    const config = fresh();
-    set(config, "slave-priority", "3", "replica-priority", "4");
-    assert.equal(config.number("replica-priority"), 4);
+  test("an alias beside its own name is a duplicate", () => {
+    assert.equal(
+      error(["slave-priority", "3", "replica-priority", "4"]),
+      failure("replica-priority", "duplicate parameter"),
+    );
     assert.equal(
       error(["SLAVE-priority", "x"]),
       failure("slave-priority", "argument couldn't be parsed into an integer"),

@@ -389,7 +389,7 @@ export function splitAtBlanks(text: string): string[] {
   return text === "" ? [] : text.split(" ");
 }
 
-/** Why this name cannot be set now, or null. An alias beside its own name is no duplicate. */
+/** Why this name cannot be set now, or null. */
 function unsettable(
   named: Named,
   mayProtected: boolean,
@@ -399,7 +399,7 @@ function unsettable(
   const isListed = splitAtBlanks(immutable).some((name) => findDirective(name)?.row === named.row);
   if (named.row.set === "fixed" || isListed) return "can't set immutable config";
   if (named.row.set === "protected" && !mayProtected) return "can't set protected config";
-  return earlier.some((setting) => setting.named === named) ? "duplicate parameter" : null;
+  return earlier.some((setting) => setting.named.row === named.row) ? "duplicate parameter" : null;
 }
 
 function failed(error: string): SetResult {

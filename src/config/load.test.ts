@@ -488,3 +488,18 @@ describe("the defaults of the images", () => {
     assert.deepEqual([warns(), warns("--requirepass", "pw")], [true, false]);
   });
 });
+
+describe("the directives of the latest Redis and Valkey", () => {
+  test("start a server with their defaults", () => {
+    const lines = ['backupdirname "backupdir"', "off-cpu-tracking yes", "repl-compression no"];
+    const config = started(withFile([...lines, "repl-compression 0"].join("\n")));
+    assert.equal(config.text("repl-compression"), "no");
+  });
+
+  test("are refused by name with any other value", () => {
+    for (const line of ["hash-min-template-entries 8", "repl-compression lz4", "preload-file a"]) {
+      const [name, value] = line.split(" ");
+      refused(withFile(line), `r.conf line 1: ${name}: '${value}' is not supported yet`);
+    }
+  });
+});

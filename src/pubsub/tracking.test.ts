@@ -36,6 +36,7 @@ test("the keys that nobody tracks go in silence, also if a reader has just come 
     row: clients.claim(0),
     proto: 3,
     tracking: { mode: "all", isSilentOnOwn: false, redirect: null, prefixes: [] },
+    user: { name: "default", isFree: true },
     caching: null,
     queuePush() {},
   };

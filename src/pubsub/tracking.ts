@@ -11,6 +11,7 @@ import type { Args } from "../base/args.ts";
 import type { ViewedRange } from "../base/byte-range.ts";
 import { latin1, latin1Bytes } from "../base/bytes.ts";
 import type { TrackingClient, TrackingHost } from "../commands/core/hosts/connection.ts";
+import type { SessionUser } from "../commands/core/hosts/server.ts";
 import type { KeyList } from "../commands/core/key-specs.ts";
 import type { StoreContext } from "../keyspace/context.ts";
 import type { ChangeTracker } from "../keyspace/hooks.ts";
@@ -245,22 +246,32 @@ export class Tracking implements TrackingHost, ChangeTracker {
     }
   }
 
-  /** Redis: one message for each prefix, with its keys in order. */
+  /** Redis: one message for each prefix, with those keys in order that the user may read. */
   receiveChanges(bytes: Uint8Array): void {
     const changes = JSON.parse(latin1(bytes, 0, bytes.length)) as Change[];
     this.prefixes.match(changes, (clients, matching) => {
-      const ofAll = invalidationOfChanges(matching);
+      const byUser = new Map<SessionUser, Readable>();
       for (const client of clients) {
         const { isSilentOnOwn, redirect } = client.tracking!;
+        const readable = byUser.getOrInsertComputed(client.user, (user) =>
+          readableBy(user, matching),
+        );
         const push = isSilentOnOwn
-          ? invalidationOfChanges(matching.filter(([, writer]) => writer !== client.id))
-          : ofAll;
+          ? invalidationOfChanges(readable.changes.filter(([, writer]) => writer !== client.id))
+          : readable.push;
         if (push === null) continue;
         if (redirect !== null) this.tell(client.id, client.row, push);
         else if (client.proto === 3) client.queuePush(push);
       }
     });
   }
+}
+
+type Readable = { readonly changes: readonly Change[]; readonly push: Uint8Array | null };
+
+function readableBy(user: SessionUser, all: readonly Change[]): Readable {
+  const changes = user.isFree ? all : all.filter(([key]) => user.mayKnowKey?.(key));
+  return { changes, push: invalidationOfChanges(changes) };
 }
 
 function invalidationOfChanges(changes: readonly Change[]): Uint8Array | null {

@@ -46,6 +46,62 @@ describe("what has been fixed since Redis 8.8", () => {
     assert.equal(heard.split(">2\r\n$10\r\ninvalidate\r\n_\r\n").length, 2, heard);
   });
 
+  /** A new RESP3 connection that has sent these commands. */
+  async function connectAs(user: string, ...lines: string[]): Promise<RespClient> {
+    const other = await server.connect();
+    await other.call("HELLO", "3", "AUTH", user, "x");
+    for (const line of lines) await other.call(...line.split(" "));
+    return other;
+  }
+
+  for (const [rules, named] of Object.entries({
+    "~mine:*": ["mine:1"],
+    "%W~theirs:* %R~mine:*": ["mine:1"],
+    "~mine:* (%R~theirs:*)": ["mine:1", "theirs:1"],
+  })) {
+    test(`BCAST names only the keys that a user with ${rules} may read`, async () => {
+      await say(`ACL SETUSER tenant reset on nopass +@all ${rules}`);
+      const [tenant, admin] = await Promise.all(
+        ["tenant", "default"].map((user) => connectAs(user, "CLIENT TRACKING ON BCAST")),
+      );
+      await say("MSET theirs:1 a mine:1 a");
+      const namedTo = async (other: RespClient): Promise<string[] | null> => {
+        await other.call("PING");
+        other.close();
+        return String(other.pushes.map(({ reply }) => show(reply))).match(/\w+:1/g);
+      };
+      assert.deepEqual(await namedTo(tenant!), named);
+      assert.deepEqual(await namedTo(admin!), ["mine:1", "theirs:1"]);
+    });
+  }
+
+  for (const [subscribe, publish] of [
+    ["SUBSCRIBE news", "PUBLISH"],
+    ["PSUBSCRIBE n*", "PUBLISH"],
+    ["SSUBSCRIBE news", "SPUBLISH"],
+  ] as const) {
+    for (const change of ["SETUSER reader resetchannels", "DELUSER reader"]) {
+      test(`${subscribe} rests on the user who sent it, until ACL ${change}`, async () => {
+        for (const name of ["reader", "later"])
+          await say(`ACL SETUSER ${name} reset on nopass +@all &*`);
+        const other = await connectAs("reader");
+        other.sendRaw(`${subscribe}\r\n`);
+        await other.call("AUTH", "later", "x");
+        assert.equal(await say(`ACL SETUSER later resetchannels; ${publish} news a`), ":1");
+        await say(`ACL ${change}`);
+        await other.expectClosed();
+        assert.equal(await say(`${publish} news a`), ":0");
+      });
+    }
+  }
+
+  test("SET takes only one condition, in any order", async () => {
+    const conditions = ["NX", "XX", "IFEQ a", "IFNE a", "IFDEQ 0123456789abcdef"];
+    for (const first of conditions)
+      for (const second of conditions.filter((one) => one !== first))
+        assert.match(await say(`SET k v ${first} ${second}`), /syntax error/);
+  });
+
   test("RESTORE refuses a TTL that overflows, and keeps the key", async () => {
     await say("SET k v");
     const payload = Buffer.from(textOf((await client.call("DUMP", "k")).reply), "latin1");

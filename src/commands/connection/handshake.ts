@@ -121,12 +121,13 @@ function loginOrReply(session: Session, name: string, password: string, reply: R
   return true;
 }
 
-/** The user and password of each AUTH option. */
+/** The two words after each AUTH, even in a call that is malformed. */
 function helloSecrets(args: Args): number[] {
   const found: number[] = [];
-  for (let i = 2; i + 2 < args.count; i++) {
-    if (args.is(i, "AUTH")) found.push(++i, ++i);
-    else if (args.is(i, "SETNAME")) i++;
+  for (let i = 1; i < args.count; i++) {
+    // The name may be missing, unless another AUTH follows it.
+    if (args.is(i, "SETNAME") && i + 2 < args.count && args.is(i + 2, "AUTH")) i++;
+    else if (args.is(i, "AUTH")) found.push(i + 1, i + 2);
   }
   return found;
 }
@@ -190,7 +191,7 @@ export const AUTH: CommandSpec = {
   flags: ["noscript", "loading", "stale", "fast", "no_auth", "allow_busy"],
   args: [opt(since("6.0.0", str("username"))), str("password")],
   history: [["6.0.0", "Takes the name of an ACL user before the password."]],
-  hidden: (args) => (args.count > 3 ? [] : [1, 2]),
+  hidden: (args) => Array.from({ length: args.count - 1 }, (_, i) => i + 1),
   locks: "none",
   run(session: Session, args: Args, reply: Reply): void {
     const isNamed = args.count === 3;

@@ -143,10 +143,10 @@ function oomScoreError(session: Session, changes: readonly Change[]): string | n
   );
 }
 
-/** The values of directives that are secrets. */
+/** The values of directives that are secrets, even if a word is missing before them. */
 function secretValues(args: Args): number[] {
   const found: number[] = [];
-  for (let i = FIRST; i + 1 < args.count; i += 2) {
+  for (let i = FIRST; i + 1 < args.count; i++) {
     if (findDirective(args.text(i))?.row.sensitive === true) found.push(i + 1);
   }
   return found;

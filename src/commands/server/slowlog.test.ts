@@ -157,7 +157,12 @@ describe("SLOWLOG", () => {
       ["AUTH pw", "AUTH (redacted)"],
       ["AUTH user pw", "AUTH (redacted) (redacted)"],
       ["HELLO 2 AUTH user pw SETNAME x", "HELLO 2 AUTH (redacted) (redacted) SETNAME x"],
-      ["HELLO 2 AUTH user", "HELLO 2 AUTH user"],
+      ["HELLO 2 AUTH pw", "HELLO 2 AUTH (redacted)"],
+      ["HELLO AUTH user pw", "HELLO AUTH (redacted) (redacted)"],
+      ["HELLO 2 SETNAME AUTH user pw", "HELLO 2 SETNAME AUTH (redacted) (redacted)"],
+      ["AUTH user pw x", "AUTH (redacted) (redacted) (redacted)"],
+      ["MIGRATE h 1 k 0 1 AUTH pw AUTH pw", "MIGRATE h 1 k 0 1 AUTH (redacted) AUTH (redacted)"],
+      ["config set timeout requirepass pw", "config set timeout requirepass (redacted)"],
       ["config set timeout 0 requirepass pw", "config set timeout 0 requirepass (redacted)"],
     ];
     for (const [line] of calls) client.say(line);

@@ -24,6 +24,7 @@ const IF_DNE: number = 1 << 12;
 export const IF_DIFFERENT: number = IF_NE | IF_DNE;
 export const IF_DIGEST: number = IF_DEQ | IF_DNE;
 const COMPARES = IF_EQ | IF_NE | IF_DIGEST;
+const CONDITIONS = NX | XX | COMPARES;
 const TIMES = EX | PX | EX_AT | PX_AT;
 export const ABSOLUTE: number = EX_AT | PX_AT;
 const IN_SECONDS = EX | EX_AT;
@@ -92,10 +93,8 @@ export function comparisonAt(args: Args, i: number): number {
 }
 
 function excludedBy(flag: number): number {
-  if (flag === NX) return XX;
-  if (flag === XX) return NX;
   if (flag === GET_OLD) return 0;
-  if ((flag & COMPARES) !== 0) return (NX | XX | COMPARES) & ~flag;
+  if ((flag & CONDITIONS) !== 0) return CONDITIONS & ~flag;
   return (TIMES | KEEP_TTL | PERSIST) & ~flag;
 }
 

@@ -3,9 +3,18 @@
  * stock and rewritten files of those servers start this one.
  */
 
+import { lowerText } from "../../base/bytes.ts";
 import { type DirectiveSpec, good, plainLine, type ValueType } from "../directive.ts";
 import type { DirectiveName } from "../directive-name.ts";
-import { INT_MIN, INT64_MAX, integer, memory, optionalText, yesNo } from "../value-types.ts";
+import {
+  INT_MIN,
+  INT64_MAX,
+  integer,
+  memory,
+  memoryOrPercent,
+  optionalText,
+  yesNo,
+} from "../value-types.ts";
 
 const number = integer(INT_MIN, INT64_MAX);
 const bytes = memory(0, INT64_MAX);
@@ -76,6 +85,49 @@ const NOT_SUPPORTED: readonly Row[] = [
   ["rdma-port", number, "0"],
 ];
 
+/** Redis gives a level, and Valkey a method. */
+const compression: ValueType = {
+  ...optionalText,
+  parse: ([word = ""]) => good(word === "0" ? "no" : lowerText(word)),
+};
+
+/** Those of Redis 8.10 and 8.12, and of Valkey 9.2. Only the default works. */
+const LATEST: readonly Row[] = [
+  // Redis
+  ["backup-sealed-ttl", number, "0"],
+  ["backupdirname", optionalText, "backupdir"],
+  ["bitmap-default-roaring", yesNo, "no"],
+  ["config-rewrite-source-aware", yesNo, "no"],
+  ["hash-max-template-entries", number, "0"],
+  ["hash-min-template-entries", number, "0"],
+  ["hash-rdb-load-max-template-entries", number, "0"],
+  ["hash-rdb-load-min-template-entries", number, "0"],
+  ["hash-rdb-load-template-disassembly-threshold", number, "0"],
+  ["io-threads-client-types", words, "all"],
+  ["off-cpu-tracking", yesNo, "yes"],
+  ["preload-file", optionalText, ""],
+  ["repl-compression-max-latency", number, "100"],
+  ["stream-stats", yesNo, "no"],
+  ["tls-expected-peer-name", optionalText, ""],
+  // Both
+  ["repl-compression", compression, "no"],
+  ["tls-groups", optionalText, ""],
+  // Valkey
+  ["cluster-replica-priority", number, "0"],
+  ["forkless-infrastructure-enabled", yesNo, "no"],
+  ["forkless-policy", optionalText, "require-fork"],
+  ["hotkeys-sampling-percentage", number, "1"],
+  ["hotkeys-top-k", number, "0"],
+  ["hotkeys-window-seconds", number, "1"],
+  ["maxclients-reserved", number, "0"],
+  ["maxmemory-scripts", memoryOrPercent(), "0"],
+  ["priority-preemptive-poll-interval-us", number, "2000"],
+  ["priority-subnets", words, ""],
+  ["repl-throttling-enabled", yesNo, "no"],
+  ["tls-alt-cert-file", optionalText, ""],
+  ["tls-alt-key-file", optionalText, ""],
+];
+
 export function specsOf(rows: readonly Row[], support: "accepted" | "default"): DirectiveSpec[] {
   const summary = "A directive of Redis 8 or Valkey.";
   return rows.map(([name, type, standard]) => ({
@@ -90,5 +142,6 @@ export function specsOf(rows: readonly Row[], support: "accepted" | "default"): 
 
 export const NEWER: readonly DirectiveSpec[] = [
   ...specsOf(WITHOUT_EFFECT, "accepted"),
-  ...specsOf(NOT_SUPPORTED, "default"),
+  ...specsOf([...NOT_SUPPORTED, ...LATEST], "default"),
+  { ...specsOf([["tls-alt-key-file-pass", optionalText, ""]], "default")[0]!, sensitive: true },
 ];

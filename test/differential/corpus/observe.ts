@@ -50,7 +50,6 @@ AUTH secret
 AUTH user secret
 HELLO 3 AUTH user secret
 HELLO 3 AUTH user secret SETNAME x
-HELLO 3 AUTH user
 CONFIG SET requirepass ""
 CONFIG SET timeout 0 masterauth ""
 SLOWLOG GET -1

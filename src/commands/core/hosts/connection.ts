@@ -1,5 +1,6 @@
 import type { Args } from "../../../base/args.ts";
 import type { KeyList } from "../key-specs.ts";
+import type { SessionUser } from "./server.ts";
 
 /** A client of any thread. */
 export type ClientPlace = { readonly thread: number; readonly id: number };
@@ -20,6 +21,7 @@ export type TrackingClient = {
   readonly id: number;
   readonly row: number;
   readonly proto: number;
+  readonly user: SessionUser;
   readonly tracking: TrackingOptions | null;
   /** What CLIENT CACHING has said of the next request. */
   readonly caching: boolean | null;

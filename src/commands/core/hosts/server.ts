@@ -136,6 +136,8 @@ export type SessionUser = {
   mayReadKey?(command: string, args: Args, i: number): boolean;
   /** Likewise for all keys with these prefixes. */
   mayUsePrefixes?(command: string, prefixes: readonly string[], writes: boolean): boolean;
+  /** Whether it may be told of a change to this key, which it has not read. */
+  mayKnowKey?(key: string): boolean;
 
   readonly name: string;
   /** May do everything. */
