@@ -21,6 +21,7 @@ import { JournalOwner } from "./log/journal-owner.ts";
 import { Producer } from "./log/producer.ts";
 import { makeRing, RING_UNITS } from "./log/ring.ts";
 import { SHARED_LOG_BYTES } from "./log/shared-log.ts";
+import { beforeLastSave } from "./opening/closing.ts";
 import { type Choice, chooseFile } from "./opening/opening.ts";
 import { noteSnapshot, removeDrafts } from "./opening/snapshot-note.ts";
 import { claimLog, survey } from "./opening/survey.ts";
@@ -159,6 +160,10 @@ export class FilePersistence implements Persistence {
     ]);
     settings.setReason(UNWRITABLE, true, `READONLY ${reason}`);
     hosting.alert(context, reason);
+  }
+
+  beforeLastSave(): () => void {
+    return beforeLastSave(this.parts);
   }
 
   shortenLog(done: () => void): void {

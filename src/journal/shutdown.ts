@@ -18,6 +18,7 @@ import { NO_BASE } from "./log/journal.ts";
 import type { JournalDeps } from "./log/journal-deps.ts";
 import type { JournalOwner } from "./log/journal-owner.ts";
 import type { Producer } from "./log/producer.ts";
+import { beforeLastSave } from "./opening/closing.ts";
 import { isUntouched } from "./opening/unread-log.ts";
 import type { SnapshotFile } from "./snapshot/snapshot-file.ts";
 
@@ -145,6 +146,7 @@ export class Shutdown {
       else context.services.process.stay();
       done(error);
     };
+    let noteFiles = (): void => {};
     const end: Done = (error) => {
       if (!this.isOn(options)) {
         done(ABORTED);
@@ -158,6 +160,7 @@ export class Shutdown {
         return;
       }
       this.finishLog(() => {
+        if (this.isOn(options)) noteFiles();
         if (files.get("log_failed") === 0 || forces || !this.isOn(options)) done(null);
         else refuse(LOG_FAILED, "Error writing the AOF file, can't exit without SHUTDOWN FORCE.");
       });
@@ -168,8 +171,13 @@ export class Shutdown {
       // The log has all the data. This snapshot is for a server that will not read the log.
       const isExtra =
         saves === "as-configured" && config.appendOnly && config.flag("snapshot-on-shutdown");
+      const afterSave = beforeLastSave(this.parts);
+      const saved: Done = (error) => {
+        if (error === null) noteFiles = afterSave;
+        end(isWanted ? error : null);
+      };
       if (!(isWanted || isExtra) || !this.hasData) end(null);
-      else this.saveSnapshot(options, position, isWanted ? end : () => end(null));
+      else this.saveSnapshot(options, position, saved);
     };
     const begin = (): void => {
       // Wait for running MIGRATEs: a key that was delivered must not reappear here after a restart.

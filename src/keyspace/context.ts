@@ -129,6 +129,8 @@ export class StoreContext {
   onVanished: (key: ReadyKey) => void = () => {};
   /** The number of changes by the running command. */
   changes = 0;
+  /** The keys are loaded only to compare two files, so they cause no events. */
+  isScratch = false;
   /** The reply under way confirms a write, and must wait for the journal. */
   needsCommit = false;
   /** Propagates changes to the journal; null if there is no journal. */

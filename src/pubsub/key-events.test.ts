@@ -15,7 +15,7 @@ function listen(wanted: string): { t: TestStore; taken(): string[] } {
     send: (_kind: number, channel: Uint8Array, message: Uint8Array) =>
       sent.push(`${text(channel)} ${text(message)}`),
   };
-  t.store.listener = new KeyEvents(channels as unknown as Channels, wanted, t.store.hiddenSlots);
+  t.store.listener = new KeyEvents(channels as unknown as Channels, wanted, t.store);
   return { t, taken: () => sent.splice(0) };
 }
 

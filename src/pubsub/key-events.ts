@@ -56,9 +56,11 @@ function counted(bytes: Uint8Array): string {
   return `${bytes.length}:${latin1(bytes, 0, bytes.length)}`;
 }
 
+export type EventSource = { readonly hiddenSlots: HiddenSlots; readonly isScratch: boolean };
+
 export class KeyEvents implements ChangeListener {
   private readonly channels: Channels;
-  private readonly hiddenSlots: HiddenSlots;
+  private readonly store: EventSource;
   private readonly classes: ReadonlySet<string>;
   private readonly wantsFields: boolean;
   /** The fields of the change of a hash that is under way, and a bound on the size of their list. */
@@ -66,9 +68,9 @@ export class KeyEvents implements ChangeListener {
   private fieldBytes = 0;
 
   /** `wanted` is the directive's value, which names at least one kind of channel. */
-  constructor(channels: Channels, wanted: string, hiddenSlots: HiddenSlots) {
+  constructor(channels: Channels, wanted: string, store: EventSource) {
     this.channels = channels;
-    this.hiddenSlots = hiddenSlots;
+    this.store = store;
     this.classes = new Set(wanted.replace("A", ALL));
     this.wantsFields = this.classes.has("h") && /[STIV]/.test(wanted);
   }
@@ -105,7 +107,7 @@ export class KeyEvents implements ChangeListener {
     const { channels, classes } = this;
     if (!classes.has(classOf(event)) || !channels.hasListeners) return;
     const slot = keySlot(source, start, end);
-    if (this.hiddenSlots.has(slot)) return;
+    if (this.store.isScratch || this.store.hiddenSlots.has(slot)) return;
     const key = source.slice(start, end);
     const name = latin1Bytes(event);
     if (classes.has("K")) {

@@ -38,6 +38,8 @@ export type Persistence = PersistenceHost & {
   syncLog(done: (error: string | null) => void): void;
   /** On the journal's thread, after the last snapshot: rewrites the log if that is far longer. */
   shortenLog(done: () => void): void;
+  /** Call before the last snapshot, and call the result once that and the log are on disk. */
+  beforeLastSave(): () => void;
   joinLoad(load: SharedLoad): void;
   joinReplay(batch: SharedArrayBuffer): void;
   /** This thread was woken. */

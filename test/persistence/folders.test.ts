@@ -4,13 +4,16 @@ import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { Server } from "node:net";
 import path from "node:path";
-import { describe, type TestContext, test } from "node:test";
+import { describe, mock, type TestContext, test } from "node:test";
 import { open, type StoreOptions } from "../../src/entries/index.ts";
+import { Comparison } from "../../src/journal/opening/comparison.ts";
+import { WriteCalls } from "../../src/journal/replay/test-write-calls.ts";
 import { executable } from "../support/build.ts";
 import { STORE_URL } from "../support/bundled-store.ts";
 import { needsNamespaces, needsOurs, needsPosix } from "../support/environment.ts";
 import { until } from "../support/owners.ts";
 import { removeFolder, temporaryFolder } from "../support/ports.ts";
+import { Random, seedText, testSeed } from "../support/random.ts";
 import { commandLine, type RunResult, runProgram, runZeroHop } from "../support/servers.ts";
 import { figure, say, start } from "./support.ts";
 
@@ -43,6 +46,22 @@ function contents(dir: string): Map<string, string> {
   return new Map(paths.map((file) => [path.relative(dir, file), fs.readFileSync(file, "latin1")]));
 }
 
+/** Whether a start loads both files. */
+function compares(dir: string, appendonly = false): boolean {
+  const { mock: spy } = mock.method(Comparison.prototype, "run");
+  visit({ dir, appendonly });
+  const count = spy.callCount();
+  spy.restore();
+  return count > 0;
+}
+
+/** Makes the snapshot's note that of a run which has crashed right after a save. */
+function forgetPosition(dir: string): void {
+  const note = path.join(dir, "appendonlydir/appendonly.aof.snapshot");
+  fs.writeFileSync(note, fs.readFileSync(note, "latin1").split("\n")[0]!);
+}
+
+const SEED = testSeed(1);
 const INCR = ["INCR", "n"];
 const GET = ["GET", "n"];
 
@@ -78,6 +97,97 @@ describe("a store's folder", () => {
       assert.notDeepEqual(look(false), before, write[0]);
     }
     assert.deepEqual(fs.readdirSync(path.join(dir, "discarded")), ["equal-appendonlydir"]);
+  });
+
+  test("needs no comparison after a clean end, and only one after any other", (t) => {
+    const [dir, copy] = [folder(t), folder(t)];
+    visit({ dir }, INCR);
+    fs.cpSync(dir, copy, { recursive: true });
+    assert.deepEqual([compares(dir), compares(copy)], [false, false]);
+    forgetPosition(dir);
+    assert.deepEqual([compares(dir), compares(dir)], [true, false]);
+  });
+
+  test(`compares equal after drawn writes of every kind (${seedText(SEED)})`, (t) => {
+    const dir = folder(t);
+    const calls = new WriteCalls(new Random(SEED));
+    for (let round = 0; round < 4; round++) {
+      const store = open({ dir, autoAofRewritePercentage: 0 });
+      for (let n = 0; n < 1000; n++) {
+        const [name, ...words] = calls.next(Date.now());
+        try {
+          store.call(name!, ...words);
+        } catch {
+          // Many drawn calls are invalid.
+        }
+      }
+      store[Symbol.dispose]();
+      forgetPosition(dir);
+      assert.equal(compares(dir), true);
+    }
+  });
+
+  test("is refused without the log after any write that only the log has", (t) => {
+    const closed = folder(t);
+    const [soon, late] = [Date.now() + 3_600_000, Date.now() + 7_200_000];
+    const split = (lines: string[]): string[][] => lines.map((line) => line.split(" "));
+    const data = split([
+      `HSETEX h PXAT ${soon} FIELDS 1 f v`,
+      "FT.CREATE one PREFIX 1 one: SCHEMA a TAG",
+      "FT.CREATE two PREFIX 1 two: SCHEMA a TAG",
+      "FT.ALIASADD live one",
+      "ARINSERT ring a b c",
+      "XADD s 1-1 f v",
+      "XGROUP CREATE s g 0",
+      "XGROUP CREATECONSUMER s g idle",
+      "XREADGROUP GROUP g ada STREAMS s >",
+    ]);
+    visit({ dir: closed }, ...data);
+    for (const write of split([
+      `HPEXPIREAT h ${late} FIELDS 1 f`,
+      "FT.ALTER one SCHEMA ADD b TAG",
+      "FT.ALIASADD other one",
+      "FT.ALIASUPDATE live two",
+      "FT.ALIASDEL live",
+      "ARSEEK ring 1",
+      "XCFGSET s IDMP-MAXSIZE 7",
+      "XSETID s 1-1 ENTRIESADDED 9",
+      "XGROUP CREATECONSUMER s g new",
+      "XGROUP DELCONSUMER s g idle",
+      "XGROUP SETID s g 1-1 ENTRIESREAD 0",
+      "XCLAIM s g ada 0 1-1",
+      "XREADGROUP GROUP g ada STREAMS s 0",
+    ])) {
+      const dir = folder(t);
+      fs.cpSync(closed, dir, { recursive: true });
+      visit({ dir, save: "" }, write);
+      assert.throws(() => open({ dir, appendonly: false }), /hold different data/, String(write));
+    }
+  });
+
+  for (const saves of [false, true]) {
+    test(`opens after a handle has outlived its creator and a field, saves: ${saves}`, async (t) => {
+      const dir = folder(t);
+      const creator = open({ dir });
+      const reader = open({ handle: creator.handle });
+      creator.call("HSETEX", "some", "PX", "300", "FIELDS", "1", "f", "v");
+      creator.call("HSETEX", "all", "PX", "300", "FIELDS", "1", "f", "v");
+      creator.hset("some", { kept: 1 });
+      await creator.close();
+      await until("the fields expire", () => reader.hget("all", "f") === null);
+      if (saves) reader.call("SAVE");
+      await reader.close();
+      assert.equal(compares(dir, true), saves);
+      assert.deepEqual(visit({ dir }, ["HKEYS", "some"]), ["kept"]);
+    });
+  }
+
+  test("opens in both modes after a run that has turned its log off", (t) => {
+    for (const appendonly of [true, false]) {
+      const dir = folder(t);
+      visit({ dir }, INCR, ["CONFIG", "SET", "appendonly", "no"], INCR);
+      assert.equal(visit({ dir, appendonly }, GET), "2");
+    }
   });
 
   test("opens after a crash while its equal log was being put away", (t) => {
@@ -181,6 +291,14 @@ describe("a plain server", needsOurs(), () => {
       assert.equal((await runZeroHop(commandLine({ dir, port: "auto" }))).code, 1);
       assert.deepEqual(contents(dir), before);
     }
+  });
+
+  test("leaves files that need no comparison after its shutdown", async (t) => {
+    const dir = folder(t);
+    const server = await start(dir, { ...DEFAULT_SAVE, appendonly: "yes" });
+    await (await server.connect()).call(...INCR);
+    await server.end("SIGTERM");
+    assert.equal(compares(dir), false);
   });
 
   test("shows a closed store's data, and the store gets its writes", async (t) => {

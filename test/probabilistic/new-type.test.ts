@@ -97,7 +97,7 @@ for (const bytes of [4, BIG_STRING_BYTES - 1, BIG_STRING_BYTES]) {
     const send = (_kind: number, _channel: Uint8Array, event: Uint8Array) =>
       events.push(Buffer.from(event).toString());
     const channels = { hasListeners: true, send } as unknown as Channels;
-    t.store.listener = new KeyEvents(channels, "Kd", t.store.hiddenSlots);
+    t.store.listener = new KeyEvents(channels, "Kd", t.store);
     t.call("TOY.TICK", "a", `${bytes}`);
     assert.deepEqual(events, ["toy.tick"]);
     assert.equal(t.call("TYPE", "a"), "+toy-tally\r\n");

@@ -35,6 +35,11 @@ export const ARRAY_TYPE: ValueType = {
   save: saveArray,
   load: loadArray,
   digest,
+  digestData(db, p, into) {
+    digest(db, p, into);
+    into.mix(latin1Bytes(String(positionOf(db.store, db.blockOf(p)))));
+    return true;
+  },
   copy,
   free({ store }, shard, head, limit) {
     const { heap } = store;

@@ -1,7 +1,7 @@
 import type { ByteRange } from "../../base/byte-range.ts";
 import { latin1Bytes } from "../../base/bytes.ts";
 import { MOVE_TABLE_AND_ELEMENTS } from "../../keyspace/compaction/value-moves.ts";
-import type { ValueType } from "../../keyspace/database.ts";
+import type { Database, ValueType } from "../../keyspace/database.ts";
 import { Digest } from "../../keyspace/digest.ts";
 import { entryBlock, unlinkBlock } from "../../keyspace/values/big-entry.ts";
 import { eachElementBlock, freeElements } from "../../keyspace/values/elements.ts";
@@ -23,6 +23,13 @@ function bytesOf({ source, start, end }: ByteRange): Uint8Array {
   return source.subarray(start, end);
 }
 
+function fieldDigest(db: Database, p: number, field: number): Digest {
+  const digest = new Digest();
+  digest.mix(bytesOf(nameText(db, p, field)));
+  digest.mix(bytesOf(valueText(db, p, field)));
+  return digest;
+}
+
 export const HASH_TYPE: ValueType = {
   name: "hash",
   kinds: [HASH_PACK, HASH_PACK_TIMED, HASH],
@@ -35,12 +42,23 @@ export const HASH_TYPE: ValueType = {
   digest(db, p, into) {
     into.mix(TYPE_NUMBER);
     eachField(db, p, (field) => {
-      const one = new Digest();
-      one.mix(bytesOf(nameText(db, p, field)));
-      one.mix(bytesOf(valueText(db, p, field)));
+      const one = fieldDigest(db, p, field);
       if (fieldTime(db, p, field) !== 0) one.add(EXPIRES);
       into.add(one.bytes);
     });
+  },
+  digestData(db, p, into, { nowMs }) {
+    let hasFields = false;
+    into.mix(TYPE_NUMBER);
+    eachField(db, p, (field) => {
+      const expiryMs = fieldTime(db, p, field);
+      if (expiryMs !== 0 && expiryMs <= nowMs) return;
+      const one = fieldDigest(db, p, field);
+      if (expiryMs !== 0) one.mix(latin1Bytes(String(expiryMs)));
+      into.add(one.bytes);
+      hasFields = true;
+    });
+    return hasFields;
   },
   copy: copyLarge,
   free(db, shard, head, limit) {

@@ -5,7 +5,7 @@ import { STREAM } from "../../structures/record.ts";
 import { ID_CHARS_MAX, StreamId } from "../../structures/stream-id.ts";
 import { loadActiveTimes, saveActiveTimes } from "./active-times.ts";
 import { duplicateBlock, eachTextBlock, freeBlock } from "./block.ts";
-import { digestGroups } from "./digest-groups.ts";
+import { digestState } from "./digest-state.ts";
 import { StreamEntries } from "./entries.ts";
 import { STREAM_MOVE_WALKS } from "./move-walks.ts";
 import { copyProducers, eachProducerBlock, freeProducers } from "./producers.ts";
@@ -74,7 +74,11 @@ export const STREAM_TYPE: ValueType = {
       }
     }
   },
-  digestRest: digestGroups,
+  digestData(db, p, into, terms) {
+    STREAM_TYPE.digest(db, p, into);
+    digestState(db, p, into, terms);
+    return true;
+  },
   copy(db, from, shard) {
     const { heap } = db.store;
     const head = makeStream(heap, shard);

@@ -17,6 +17,7 @@ import { warnApplication } from "../../env/log.ts";
 import { atExit, block, holdProcess, systemWaiting } from "../../env/system.ts";
 import { systemWorld, type World } from "../../env/world.ts";
 import { RETRY_MS } from "../../journal/aof/append-file.ts";
+import { survey } from "../../journal/opening/survey.ts";
 import { isUntouched } from "../../journal/opening/unread-log.ts";
 import { LockedError, lockFilesSync } from "../../node/bootstrap.ts";
 import { planMember } from "../../node/member.ts";
@@ -450,8 +451,15 @@ export class StoreNode {
     const { members } = this.handle;
     // The end of the creator's journal removes temporary files, and would remove this one's.
     this.hurry(() => members.creator !== "closing");
-    if (isLast) return true;
+    if (isLast) return !this.areFilesFinal;
     return members.creator !== "open" && stats.sum("dirty") !== files.get("saved_changes");
+  }
+
+  /** The creator has left a log and an equal snapshot, and all writes are refused since. */
+  private get areFilesFinal(): boolean {
+    const { config, gate } = this.handle.server.context;
+    const hasEnded = !config.appendOnly && (gate.reasons & LOG_FAILS) !== 0;
+    return hasEnded && survey(waitingDisk, config, true).snapshot === "equal";
   }
 
   /** Writes the handle's unsaved data. If that fails, it throws, and the handle stays open. */
@@ -478,7 +486,7 @@ export class StoreNode {
 
   private writeFiles(isLast: boolean): void {
     const { row, server } = this.handle;
-    const { context, persistence, settings } = server;
+    const { context, persistence } = server;
     const { config } = context;
     // Another handle may have changed what is to be written.
     this.handle.guarded(() => context.controlLog.take());
@@ -494,11 +502,18 @@ export class StoreNode {
     );
     const endsJournal = keepsJournal && persistence.attached().ring !== null;
     let problem = keepsJournal && isLogged ? (this.lacksBase ? NO_BASE : this.sync()) : null;
+    let noteFiles = (): void => {};
     if (problem === null && this.owesSnapshot(isLast)) {
+      if (this.isCreator) noteFiles = persistence.beforeLastSave();
       problem = this.finish((done) => persistence.save(done));
     }
     if (problem !== null) throw new StoreError(`DATA The store could not be saved: ${problem}`);
-    if (!endsJournal) return;
+    if (endsJournal) this.endJournal(isLogged, noteFiles);
+    else this.handle.work(noteFiles);
+  }
+
+  private endJournal(isLogged: boolean, noteFiles: () => void): void {
+    const { context, persistence, settings } = this.handle.server;
     if (isLogged) this.finish((done) => persistence.shortenLog(() => done(null)));
     const endsWrites = isLogged || context.groups !== null;
     // LOG_FAILS would also fail the calls that wait for the commit which follows.
@@ -506,6 +521,7 @@ export class StoreNode {
     // This lets the calls of other threads end, and gives the file and the replicas the rest.
     this.finish((done) => persistence.prepareEnd({ saves: "nosave", forces: true }, done));
     this.handle.work(() => {
+      noteFiles();
       if (endsWrites) settings.setReason(LOG_FAILS, true, FIRST_CLOSED);
       settings.setJournal(null, 0);
       settings.freeze(false);

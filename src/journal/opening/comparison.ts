@@ -1,14 +1,16 @@
 /** Finds out whether the snapshot and the log hold the same data. */
 import { latin1Bytes } from "../../base/bytes.ts";
 import type { Done } from "../../env/files/disk.ts";
-import { eachKey, keyDigest } from "../../keyspace/dataset-digest.ts";
-import { Digest } from "../../keyspace/digest.ts";
+import { dataDigest, eachKey } from "../../keyspace/dataset-digest.ts";
+import { type DataTerms, Digest } from "../../keyspace/digest.ts";
 import { freeGarbageSlice, HELD_LOCKS } from "../../keyspace/flush.ts";
 import { AppendOnly } from "../aof/append-only.ts";
 import type { LogFiles } from "../aof/log-files.ts";
+import { logPlace } from "../aof/manifest.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { emptyStore } from "../snapshot/rdb-file.ts";
 import { SnapshotFile } from "../snapshot/snapshot-file.ts";
+import { originOf } from "../snapshot/snapshot-origin.ts";
 
 const RECORDS_PER_SLICE = 65_536;
 
@@ -18,8 +20,7 @@ export class Comparison {
   /** Readers of their own, since a reader keeps the position notes of all that it has loaded. */
   private readonly snapshot: SnapshotFile;
   private readonly log: AppendOnly;
-  /** One file may lack a key that has expired by this time, and the other still have it. */
-  private readonly nowMs: number;
+  private readonly terms: DataTerms;
 
   constructor(parts: JournalDeps, { manifest }: LogFiles) {
     this.parts = parts;
@@ -27,7 +28,9 @@ export class Comparison {
     this.log = new AppendOnly(parts, this.snapshot);
     this.log.files.manifest = manifest;
     this.log.isReadOnly = true;
-    this.nowMs = parts.context.store.clock.unixMs;
+    const { config, store } = parts.context;
+    const { isFromRedis } = originOf(parts.disk, logPlace(config).snapshot);
+    this.terms = { nowMs: store.clock.unixMs, isFromRedis };
   }
 
   /**
@@ -77,26 +80,28 @@ export class Comparison {
       while (freeGarbageSlice(context.store, HELD_LOCKS, RECORDS_PER_SLICE) > 0);
       context.files.set("log_whole", 0);
     };
-    load((error) =>
-      error === null ? locked(take, () => done(digest)) : failed(`cannot be compared (${error})`),
-    );
+    context.store.isScratch = true;
+    load((error) => {
+      context.store.isScratch = false;
+      if (error === null) locked(take, () => done(digest));
+      else failed(`cannot be compared (${error})`);
+    });
   }
 
   private digest(): string {
     const { services, store } = this.parts.context;
     const all = new Digest();
     for (const { text } of services.functions.libraries()) all.add(latin1Bytes(text));
-    for (const { definition } of services.indexes.catalog.all)
-      all.add(latin1Bytes(definition.name));
+    for (const { aliases, definition } of services.indexes.catalog.all) {
+      // Redis's record of an index keeps other words than those of its FT.CREATE.
+      const words = this.terms.isFromRedis ? definition.name : definition.words;
+      all.add(latin1Bytes(JSON.stringify([words, aliases.toSorted()])));
+    }
     for (const db of store.databases) {
       if (!db.tables.hasKeys()) continue;
       eachKey(db, (p) => {
-        const expiryMs = db.expiryOf(p);
-        if (expiryMs !== 0 && expiryMs <= this.nowMs) return;
-        const digest = keyDigest(db, p);
-        db.typeOf(p).digestRest?.(db, p, digest);
-        digest.add(latin1Bytes(`${db.index} ${expiryMs}`));
-        all.add(digest.bytes);
+        const digest = dataDigest(db, p, this.terms);
+        if (digest !== null) all.add(digest.bytes);
       });
     }
     return all.text;

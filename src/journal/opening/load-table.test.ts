@@ -24,6 +24,7 @@ test("no row silently ignores a file that may have further writes", () => {
       (log === "base" && snapshot === "doubtful") ||
       (log === "foreign" && host === "follows");
     if (decision === "load the log") assert.notEqual(snapshot, "doubtful");
+    if (decision === "load the snapshot, which is equal") assert.equal(snapshot, "equal");
     if (decision === "load the snapshot" || decision?.endsWith("put the log away"))
       assert.ok(isLogSpare, JSON.stringify(facts));
   }
@@ -33,7 +34,7 @@ test("in its own folder, a host that warns refuses only a log that it cannot loa
   for (const facts of ALL) {
     const { appendonly, host, log } = facts;
     if (host !== "warns" || log === "foreign" || log === "elsewhere") continue;
-    const isStopped = /refuse|equal/.test(decisionsFor(facts).join());
+    const isStopped = /refuse|if both/.test(decisionsFor(facts).join());
     assert.equal(isStopped, log === "damaged" && appendonly === "yes", JSON.stringify(facts));
   }
 });

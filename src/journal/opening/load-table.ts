@@ -30,8 +30,11 @@ export const FACTS = {
     /** This store has none yet, and an earlier one keeps its log under other names. */
     "beside",
   ],
-  /** A "doubtful" snapshot may have writes that the log lacks. */
-  snapshot: ["none", "covered", "doubtful"],
+  /**
+   * The log has all writes of a "covered" snapshot, and no others than an "equal" one. A "doubtful"
+   * snapshot may have writes that the log lacks.
+   */
+  snapshot: ["none", "equal", "covered", "doubtful"],
 } as const;
 
 export type Facts = { readonly [Name in keyof typeof FACTS]: (typeof FACTS)[Name][number] };
@@ -43,6 +46,7 @@ export type Decision =
   | "load the snapshot"
   | "load the snapshot, and warn"
   | "load the snapshot, and put the log away"
+  | "load the snapshot, which is equal"
   | "load the snapshot if both are equal"
   | "refuse";
 
@@ -59,7 +63,7 @@ const ROWS: readonly Row[] = [
   [ANY,   "refuses follows", "lost",       ANY,            "refuse"],
   [ANY,   ANY,               "elsewhere",  ANY,            "refuse"],
 
-  ["yes", ANY,               "whole base", "none covered", "load the log"],
+  ["yes", ANY,               "whole base", "none equal covered", "load the log"],
   ["yes", "warns",           "whole base", "doubtful",     "load the log, and keep the snapshot"],
   ["yes", "follows",         "whole",      "doubtful",     "load the log, and keep the snapshot"],
   ["yes", "refuses",         "whole",      "doubtful",     "load the log if both are equal"],
@@ -68,9 +72,10 @@ const ROWS: readonly Row[] = [
   ["yes", ANY,               "damaged foreign", ANY,       "refuse"],
 
   ["no",  "warns",           "whole damaged", ANY,         "load the snapshot, and warn"],
-  ["no",  "refuses follows", "whole",      ANY,            "load the snapshot if both are equal"],
+  ["no",  "refuses follows", "whole",      "equal",        "load the snapshot, which is equal"],
+  ["no",  "refuses follows", "whole",      "none covered doubtful", "load the snapshot if both are equal"],
   ["no",  "refuses follows", "damaged",    ANY,            "refuse"],
-  ["no",  ANY,               "base",       "none covered", "load the snapshot, and warn"],
+  ["no",  ANY,               "base",       "none equal covered", "load the snapshot, and warn"],
   ["no",  ANY,               "base",       "doubtful",     "load the snapshot"],
   ["no",  ANY,               "retired",    ANY,            "load the snapshot"],
   ["no",  "warns refuses",   "foreign",    ANY,            "refuse"],

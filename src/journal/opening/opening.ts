@@ -6,9 +6,9 @@ import { keepSnapshot } from "../kept-files.ts";
 import type { JournalDeps } from "../log/journal-deps.ts";
 import { Comparison } from "./comparison.ts";
 import { type Decision, decisionsFor } from "./load-table.ts";
-import { noteSnapshot } from "./snapshot-note.ts";
+import { noteEqualLog, noteSnapshot } from "./snapshot-note.ts";
 import { type Survey, survey } from "./survey.ts";
-import { fingerprint, IGNORED, putLogAway } from "./unread-log.ts";
+import { fingerprint, IGNORED, positionOf, putLogAway } from "./unread-log.ts";
 
 export type Choice = { readonly loads: "log" | "snapshot" } | { readonly refusal: string };
 
@@ -48,8 +48,17 @@ export function chooseFile(
     },
     "load the snapshot, and put the log away": () =>
       end(isReadOnly ? null : putLogAway(parts, false)),
-    "load the snapshot if both are equal": () =>
-      compare(() => files.set("unread_log", fingerprint(parts))),
+    "load the snapshot, which is equal": () => {
+      if (!isReadOnly) files.set("unread_log", fingerprint(parts));
+      end(null);
+    },
+    "load the snapshot if both are equal": () => {
+      const position = positionOf(disk, found.files);
+      compare(() => {
+        files.set("unread_log", fingerprint(parts));
+        if (found.snapshot !== "none") noteEqualLog(lockedDisk, config, position);
+      });
+    },
     refuse: () => end(refusal(config, found)),
   };
   if (fixed === null) steps[decision]();

@@ -2,6 +2,8 @@
  * A backup in place of the snapshot looks like the older snapshot of a crashed run, which a start
  * from the log may ignore. To tell them apart, a note beside the manifest describes the snapshot
  * whose writes the log has: `<time in ms> <checksum in hex> <dbfilename>`, or `0  <dbfilename>`.
+ * If the two are known to be equal, a second line has the log's position: `log <position>`. Any
+ * later write changes that position, so the line need not be removed.
  *
  * A new note is first written to a draft, which is named after the checksum and counts as well. So
  * the snapshot is described wherever a crash interrupts its replacement. The draft for a new log is
@@ -36,9 +38,21 @@ export function noteFor(
   };
 }
 
-function holds(disk: Disk, path: string, { text }: Note): boolean {
+/** The description of the snapshot, and the position or "". */
+function readNote(disk: Disk, path: string): [text: string, position: string] {
   const read = disk.readText(path);
-  return read.ok && read.file === text;
+  const [, text, position = ""] = /^(.*?)(?:\nlog (\w+))?$/s.exec(read.ok ? read.file : "")!;
+  return [text!, position];
+}
+
+function holds(disk: Disk, path: string, { text }: Note): boolean {
+  return readNote(disk, path)[0] === text;
+}
+
+/** The position at which the log had the data of the present snapshot, or "". */
+export function equalPosition(disk: Disk, config: Config): string {
+  const [text, position] = readNote(disk, logPlace(config).note);
+  return text === noteFor(disk, config).text ? position : "";
 }
 
 /** Null if there is no note about a snapshot of this name. */
@@ -46,8 +60,7 @@ export function isDescribed(disk: Disk, config: Config, base: string): boolean |
   const note = noteFor(disk, config);
   const path = disk.sizeOf(draftOf(config, base)) ? draftOf(config, base) : logPlace(config).note;
   if (holds(disk, path, note) || holds(disk, note.draft, note)) return true;
-  const read = disk.readText(path);
-  const [, name] = /^\d+ [0-9a-f]* (.*)$/s.exec(read.ok ? read.file : "") ?? [];
+  const [, name] = /^\d+ [0-9a-f]* (.*)$/s.exec(readNote(disk, path)[0]) ?? [];
   return name === config.text("dbfilename") ? false : null;
 }
 
@@ -81,6 +94,15 @@ export function withNote(
 export function noteSnapshot(disk: Disk, config: Config): void {
   const replace = (replaced: Done): void => replaced(null);
   withNote(disk, config, noteFor(disk, config), replace, () => {});
+}
+
+/** The log up to `position` is on disk, and equals the snapshot. Blocks, given a disk that does. */
+export function noteEqualLog(disk: Disk, config: Config, position: string): void {
+  const { draft, text } = noteFor(disk, config);
+  writeFile(disk, draft, `${text}\nlog ${position}`, (error) => {
+    if (error === null) disk.rename(draft, logPlace(config).note, () => {});
+    else disk.remove(draft);
+  });
 }
 
 /** Call before the manifest lists the first base of a log, with a disk that blocks. */

@@ -8,7 +8,8 @@ import { LogFiles } from "../aof/log-files.ts";
 import { isPartName, logPlace, manifestPath, readManifest } from "../aof/manifest.ts";
 import { originOf } from "../snapshot/snapshot-origin.ts";
 import type { Facts } from "./load-table.ts";
-import { isDescribed } from "./snapshot-note.ts";
+import { equalPosition, isDescribed } from "./snapshot-note.ts";
+import { positionOf } from "./unread-log.ts";
 
 /** A base with no keys is smaller, and a first start that was killed may leave one behind. */
 const EMPTY_BASE_BYTES = 512;
@@ -114,6 +115,8 @@ function judgeSnapshot(
   isBase: boolean,
 ): Pick<Survey, "snapshot" | "mayEqualBase"> {
   const described = isDescribed(disk, config, files.parts[0]!.name);
+  if (described === true && equalPosition(disk, config) === positionOf(disk, files))
+    return { snapshot: "equal", mayEqualBase: false };
   if (described !== null)
     return { snapshot: described ? "covered" : "doubtful", mayEqualBase: false };
   const path = logPlace(config).snapshot;

@@ -5,6 +5,8 @@
  * `unread_log` is 0, IGNORED, or the fingerprint of a log that had the data of the snapshot.
  */
 
+import { latin1 } from "../../base/bytes.ts";
+import type { Disk } from "../../env/files/disk.ts";
 import type { ThreadContext } from "../../server/context.ts";
 import { LogFiles } from "../aof/log-files.ts";
 import { logPlace } from "../aof/manifest.ts";
@@ -14,12 +16,25 @@ import { keyOf } from "../position-notes.ts";
 
 export const IGNORED = -1;
 
+/** Enough to tell two parts of the same length apart, such as those of two copies of a folder. */
+const TAIL_BYTES = 4096;
+
+/** Changes with every write to the log, and stays the same in a copy of its folder. */
+export function positionOf(disk: Disk, files: LogFiles): string {
+  const parts = files.parts.map(({ name }) => {
+    const path = files.pathOf(name);
+    const size = disk.sizeOf(path) ?? 0;
+    const tail = disk.readEnd(path, "tail", Math.min(size, TAIL_BYTES));
+    return `${name} ${size} ${latin1(tail, 0, tail.length)}`;
+  });
+  return keyOf(parts.join());
+}
+
 /** Changes with `dir`, and when another process appends to the log. */
 export function fingerprint({ context, disk }: JournalDeps): number {
   const files = new LogFiles(disk, context.config, () => {});
   files.read();
-  const paths = files.parts.map(({ name }) => files.pathOf(name));
-  const text = paths.map((path) => `${path} ${disk.sizeOf(path)}`).join();
+  const text = `${logPlace(context.config).folder} ${positionOf(disk, files)}`;
   return 1 + Number.parseInt(keyOf(text).slice(0, 12), 16);
 }
 

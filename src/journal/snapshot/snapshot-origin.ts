@@ -18,6 +18,8 @@ const EARLIER_RELEASE = /^REDIS00(?:09|10|11).{1,2}redis-ver.7\.4\.2/s;
 export type Origin = {
   /** False also if the file does not say, as Redis's do not. */
   readonly hadLog: boolean;
+  /** Another server than ZeroHop has written it. */
+  readonly isFromRedis: boolean;
   /** The second in which the snapshot began, in Unix milliseconds; 0 if the file does not say. */
   readonly begunMs: number;
 };
@@ -30,9 +32,10 @@ export function originOf(disk: Disk, path: string): Origin {
   file.open(head, new DataView(head.buffer), 0, head.length);
   while (file.next() === "aux") fields.set(file.name, file.value);
   const logged = fields.get(LOGGED_AUX_FIELD);
+  const isEarlier = logged === undefined && EARLIER_RELEASE.test(String.fromCharCode(...head));
   return {
-    hadLog:
-      logged === undefined ? EARLIER_RELEASE.test(String.fromCharCode(...head)) : logged === "1",
+    hadLog: isEarlier || logged === "1",
+    isFromRedis: logged === undefined && !isEarlier,
     begunMs: 1000 * Number(fields.get("ctime") ?? 0),
   };
 }

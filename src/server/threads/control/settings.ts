@@ -290,7 +290,7 @@ export class ThreadSettings implements SettingsHost {
     const { channels } = this.parts;
     const wanted = config.text("notify-keyspace-events");
     const isWanted = /[KESTIV]/.test(wanted);
-    store.listener = isWanted ? new KeyEvents(channels, wanted, store.hiddenSlots) : null;
+    store.listener = isWanted ? new KeyEvents(channels, wanted, store) : null;
     Object.assign(store.rdbFormat, rdbFormatOf(config));
     dispatcher.configure(config);
     dispatcher.memory.configure(config);
