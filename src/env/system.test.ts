@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
 import { Worker } from "node:worker_threads";
@@ -42,3 +43,25 @@ test("the use of the event loop grows", async () => {
   assert.ok(after.cycles > before.cycles);
   assert.ok(after.activeMs >= before.activeMs);
 });
+
+const SYSTEM = new URL(import.meta.url.replace("system.test", "system"));
+const PROGRAM = `
+  import { cachedDataVersionTag } from "node:v8";
+  import { runInNewContext } from "node:vm";
+  const { collectGarbage } = await import(${JSON.stringify(SYSTEM)});
+  const [tag, garbage] = [cachedDataVersionTag(), new WeakRef({})];
+  await new Promise(setImmediate);
+  collectGarbage();
+  console.log(runInNewContext("typeof gc"), tag === cachedDataVersionTag(), garbage.deref());
+`;
+
+for (const [flags, type] of [
+  [[], "undefined"],
+  [["--expose-gc"], "function"],
+] as const) {
+  test(`a collection leaves V8's flags as they were: gc stays ${type}`, () => {
+    const words = [...flags, "--input-type=module", "--eval", PROGRAM];
+    const options = { encoding: "utf8", env: { ...process.env, NODE_OPTIONS: "" } } as const;
+    assert.equal(execFileSync(process.execPath, words, options).trim(), `${type} true undefined`);
+  });
+}

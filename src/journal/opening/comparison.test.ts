@@ -49,7 +49,12 @@ test(`every write that changes a key changes its digest (${seedText(SEED)})`, ()
   // Some seeds need more calls before every command has changed something.
   for (let n = 0; n < 20 * CALLS && (n < CALLS || idle().length > 0); n++) {
     const words = calls.next(source.clock.unixMs);
-    const names = parseCall(words)?.keys.map((at) => words[at]!) ?? [];
+    const names = parseCall(words)?.keys.map((at) => words[at]!);
+    if (names === undefined) continue;
+    if (n > CALLS && noticed.has(calls.nameOf(words))) {
+      source.call(...words);
+      continue;
+    }
     const [before, { changes }] = [keysOf(source, 0, names), source.store];
     source.call(...words);
     if (source.store.changes === changes) continue;
