@@ -67,3 +67,32 @@ test("a voter that has voted early does not confirm its old primary in a later e
   for (const one of [early, loyal]) one.state.seemsCrashed = false;
   assert.deepEqual([early.accepts(11_100, "a", 3), loyal.accepts(11_100, "a", 3)], [false, true]);
 });
+
+test("a primary that restarts with the best copy stands at once, but not on its own vote", () => {
+  const election = new Election(
+    { ...TIMES, id: "a", others: ["b", "c"] },
+    {
+      clock: { unixMs: 0, refresh() {}, monotonicMs: () => 1, unixUsec: () => 1000 },
+      random: new Random(1),
+      send() {},
+      save: (_, done) => done(null),
+      rank: () => RANK,
+      takesShortPromises: true,
+      ...{ isEligible: () => true, mayStandIn: () => true, isNamed: () => false },
+      ...{ favourite: () => "", lead() {}, follow() {}, leaseUntil() {} },
+    },
+    { epoch: 1, votedFor: "a" },
+  );
+  const rank = { ...RANK, offset: 99 };
+  const phases = ["b", "c"].map((id) => {
+    election.heard(id, { verb: "HB", epoch: 1, answers: -1, rank, isEligible: true });
+    election.tick();
+    return election.phase;
+  });
+  for (const isTrial of [true, false])
+    for (const id of ["b", "c"]) {
+      election.heard(id, { verb: "ACCEPT", epoch: 2, isTrial });
+      phases.push(election.phase);
+    }
+  assert.equal(phases.join(), "follower,preCandidate,preCandidate,candidate,candidate,leader");
+});

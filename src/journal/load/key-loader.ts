@@ -133,7 +133,11 @@ export class KeyLoader {
     }
     const slot = args.slot[KEY]!;
     const isFirst = db.tables.rootOf(slot) === 0;
+    // As in Redis, a key of a snapshot causes no event.
+    const { listener } = store;
+    store.listener = null;
     const p = linkLoaded(db, args, KEY, db.find(args, KEY), value, expiryMs);
+    store.listener = listener;
     if (p === 0) {
       this.problem = NO_MEMORY;
       return false;

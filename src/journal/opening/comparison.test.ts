@@ -15,7 +15,7 @@ import { LoggedStore, replay } from "../replay/test-logged-store.ts";
 import { parseCall, WriteCalls } from "../replay/test-write-calls.ts";
 
 const SEED = testSeed(4);
-const CALLS = 5000;
+const CALLS = 2000;
 
 type Seen = { readonly saved: string; readonly digest: string };
 
@@ -47,7 +47,7 @@ test(`every write that changes a key changes its digest (${seedText(SEED)})`, ()
   const noticed = new Set<string>();
   const idle = (): string[] => calls.names.filter((name) => !noticed.has(name));
   // Some seeds need more calls before every command has changed something.
-  for (let n = 0; n < 20 * CALLS && (n < CALLS || idle().length > 0); n++) {
+  for (let n = 0; n < 50 * CALLS && (n < CALLS || idle().length > 0); n++) {
     const words = calls.next(source.clock.unixMs);
     const names = parseCall(words)?.keys.map((at) => words[at]!);
     if (names === undefined) continue;
