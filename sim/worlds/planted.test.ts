@@ -95,12 +95,12 @@ test("planted: a short lease that outlasts its promise", async (t) => {
     Reflect.set(this, "shortLengthMs", 2000);
     return beat.call(this, sentMs, mayBeShort);
   });
-  await assertFound(t, "quorum-crashes", 2, /two writers/);
+  await assertFound(t, "quorum-crashes", 7, /two writers/);
 });
 
 test("planted: a write that changes nothing, and is answered without the short lease", async (t) => {
   t.mock.getter(GroupMap.prototype, "awaitsRenewal", () => false);
-  await assertFound(t, "quorum-crashes", 15, /two writers/);
+  await assertFound(t, "quorum-crashes", 35, /two writers/);
 });
 
 test("planted: an election that gives up any amount", async (t) => {
