@@ -34,6 +34,7 @@ import { Primary } from "../../src/replication/primary.ts";
 import { StreamApplier } from "../../src/replication/stream-applier.ts";
 import { DispatchLocks } from "../../src/server/dispatch/shard-locks.ts";
 import { ClusterMap } from "../../src/topology/cluster-map.ts";
+import { GroupMap } from "../../src/topology/group-map.ts";
 import { SleepWatch } from "../../src/topology/lease.ts";
 import { assertFound } from "./seeds.ts";
 
@@ -127,7 +128,12 @@ test("planted: a short lease that outlasts its promise", async (t) => {
     Reflect.set(this, "shortLengthMs", 2000);
     return beat.call(this, sentMs, mayBeShort);
   });
-  await assertFound(t, "quorum-crashes", 2, /two writers/);
+  await assertFound(t, "quorum-crashes", 7, /two writers/);
+});
+
+test("planted: a write that changes nothing, and is answered without the short lease", async (t) => {
+  t.mock.getter(GroupMap.prototype, "awaitsRenewal", () => false);
+  await assertFound(t, "quorum-crashes", 35, /two writers/);
 });
 
 test("planted: an election that gives up any amount", async (t) => {
