@@ -79,41 +79,28 @@ async function upgradeQuorum(t: TestContext, entry: string): Promise<void> {
   await check(t, ledger, members[0].server);
 }
 
-/** Members with scopes refuse the last release, so all of them stop first. */
 async function upgradeScopes(t: TestContext, entry: string): Promise<void> {
   const members = await planTrio(t, { appendonly: "yes", scopes: "x:=a|b, y:=b|c" });
   await Promise.all(members.map((member) => member.start({ entry })));
   const ports = members.map(({ port }) => port);
-  const ledgers = ["x:ledger", "y:ledger", "unscoped"].map((key) => new Ledger(ports, key));
+  const keys = ["x:ledger", "y:ledger", "unscoped"];
+  const ledgers = keys.map((key) => new Ledger(ports, key));
   t.after(() => Promise.all(ledgers.map((ledger) => ledger.stop())));
-  for (const ledger of ledgers) await ledger.more();
-  await Promise.all(members.map(({ server }) => server.stop()));
-  await Promise.all(members.map((member) => member.start()));
-  for (const ledger of ledgers) await ledger.more();
+  for (const member of members) {
+    for (const ledger of ledgers) await ledger.more();
+    await member.server.end("SIGTERM");
+    await member.start();
+    for (const ledger of ledgers) await ledger.more();
+    for (const key of keys) {
+      const length = async (node: Server): Promise<number> =>
+        Number(await ask(node, `LLEN ${key}`));
+      const before = Math.max(...(await Promise.all(members.map(({ server }) => length(server)))));
+      await untilAll([member.server], async (node) => (await length(node)) > (before || 0));
+    }
+  }
   for (const ledger of ledgers) await ledger.stop();
   await untilEqual(members);
   for (const ledger of ledgers) await check(t, ledger, members[0].server);
-}
-
-/** A member that was upgraded alone is left out, and says what to do. */
-async function upgradeOneTooEarly(t: TestContext, entry: string): Promise<void> {
-  const members = await planTrio(t, { appendonly: "yes", scopes: "x:=a|b" });
-  const [a, b, c] = members;
-  await Promise.all(members.map((member) => member.start({ entry })));
-  const ledger = new Ledger([a.port, b.port, c.port], "x:ledger", 1);
-  t.after(() => ledger.stop());
-  await ledger.more();
-  await c.server.end("SIGTERM");
-  await c.start();
-  await c.untilSays("QUORUM INFO", /left out: .* Stop all members, then upgrade them/);
-  await a.untilSays("QUORUM INFO", /member c is left out: .*scopes as in 0\.13\.0/);
-  await ledger.more();
-  for (const member of [c, b, a]) await member.server.end("SIGTERM");
-  await Promise.all(members.map((member) => member.start()));
-  await ledger.more();
-  await ledger.stop();
-  await untilEqual(members);
-  await check(t, ledger, a.server);
 }
 
 test(`a rolling upgrade from ${LAST_RELEASE} loses no write`, needsHistory(), (t) =>
@@ -121,6 +108,5 @@ test(`a rolling upgrade from ${LAST_RELEASE} loses no write`, needsHistory(), (t
     await t.test("of a cluster", (t) => upgradeCluster(t, entry));
     await t.test("of a quorum", (t) => upgradeQuorum(t, entry));
     await t.test("of scopes", (t) => upgradeScopes(t, entry));
-    await t.test("of scopes, with one member too early", (t) => upgradeOneTooEarly(t, entry));
   }),
 );
