@@ -1,4 +1,4 @@
-/** When the client leaves a primary outside a cluster, and when it returns. */
+/** When the client leaves a primary outside a cluster, and for which server. */
 import assert from "node:assert/strict";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +8,7 @@ import { Redis } from "ioredis";
 import { ClusterClient, Writers } from "../../src/entries/client.ts";
 import { startServer, type TestServer } from "../../src/entries/testing.ts";
 import { startZeroHop } from "../support/servers.ts";
-import { eventually, follow } from "./load.ts";
+import { eventually, figureOf, follow } from "./load.ts";
 
 async function startPair(t: TestContext, timeoutMs: number) {
   const [primary, replica] = [await startServer({ replDisklessSyncDelay: 0 }), await startServer()];
@@ -30,22 +30,55 @@ function untilTopology(client: ClusterClient, primary: TestServer, replicas = 0)
   );
 }
 
-test("it follows a promoted replica, and returns with its subscriptions", async (t) => {
-  const { client, primary, replica } = await startPair(t, 4000);
-  const heard: string[] = [];
-  await client.subscribe("c", (message) => heard.push(message));
+/** Kills the primary, and resolves when the client has written to the promoted replica. */
+async function failOver(client: ClusterClient, primary: TestServer, replica: TestServer) {
   await primary.kill();
-  await replica.store.callAsync("REPLICAOF", "NO", "ONE");
-  await eventually(() => !client.isReady);
-  await client.set("k", "away");
+  await eventually(() => /link_status:down/.test(String(replica.store!.call("INFO"))));
+  await replica.store!.callAsync("REPLICAOF", "NO", "ONE");
+  await eventually(() => client.set("k", "away").then(Boolean, () => false));
+}
+
+test("it stays with a promoted replica when the old primary is back", async (t) => {
+  const { client, primary, replica } = await startPair(t, 2000);
+  await client.subscribe("c", () => {});
+  await failOver(client, primary, replica);
   await eventually(() => replica.store.call("PUBLISH", "c", "away") === 1);
-  const watch = await client.watch("w");
-  await Promise.all([untilTopology(client, primary), primary.restart()]);
+  await primary.restart();
+  // The client looks at its primary twice.
+  const looks = figureOf(replica, "cmdstat_role:calls=");
+  await eventually(async () => {
+    await client.incr("n");
+    return figureOf(replica, "cmdstat_role:calls=") >= looks + 2 || primary.store.exists("n") > 0;
+  });
+  await replica.kill();
+  await eventually(() => !client.isReady);
+  await assert.rejects(client.incr("n"), { code: "UNREACHABLE", message: /has been replaced/ });
+  assert.equal(primary.store.get("n"), null);
+});
+
+test("a replaced primary counts again once it has been its successor's replica", async (t) => {
+  const { client, primary, replica } = await startPair(t, 2000);
+  await failOver(client, primary, replica);
+  await primary.restart();
+  await Promise.all([untilTopology(client, replica, 1), follow(primary, replica)]);
+  await failOver(client, replica, primary);
   await client.set("k", "home");
+  assert.equal(primary.store.get("k"), "home");
+});
+
+test("it leaves a frozen primary, and closes its connections", async (t) => {
+  const { client, primary, replica } = await startPair(t, 8000);
+  await client.set("k", "home");
+  primary.pause();
+  const sent = assert.rejects(client.incr("n"), { code: "LOST" });
+  await Promise.all([
+    untilTopology(client, replica),
+    replica.store.callAsync("REPLICAOF", "NO", "ONE"),
+  ]);
+  primary.resume();
+  await client.set("k", "away");
+  await sent;
   assert.deepEqual([primary.store.get("k"), replica.store.get("k")], ["home", "away"]);
-  assert.equal(await watch.multi().set("w", 1).exec(), null);
-  await eventually(() => primary.store.call("PUBLISH", "c", "home") === 1);
-  await eventually(() => heard.includes("home"));
 });
 
 test("a replica that was detached while the primary ran never takes its place", async (t) => {
@@ -55,7 +88,7 @@ test("a replica that was detached while the primary ran never takes its place", 
   await noticed;
   await primary.kill();
   await eventually(() => !client.isReady);
-  await assert.rejects(client.set("k", "v"), { code: "UNREACHABLE" });
+  await assert.rejects(client.set("k", "v"), { code: "UNREACHABLE", message: /was detached/ });
   assert.equal(replica.store.dbsize(), 0);
 });
 
@@ -71,18 +104,13 @@ test("it follows a failover to a replica that denies INFO", async (t) => {
   assert.equal(await admin.get("k"), "v");
 });
 
-test("a successor that has crashed counts as a stranger, unless it is a seed", async (t) => {
-  const { client, primary, replica } = await startPair(t, 1000);
-  const named = await ClusterClient.connect(primary.url, { seeds: [replica.url], timeoutMs: 1000 });
-  t.after(() => named.close());
-  await primary.kill();
-  await replica.store.callAsync("REPLICAOF", "NO", "ONE");
-  await eventually(() => !client.isReady && !named.isReady);
-  await Promise.all([client.set("k", "v"), named.set("k", "v")]);
+test("a successor that restarts with new IDs is used again", async (t) => {
+  const { client, primary, replica } = await startPair(t, 2000);
+  await failOver(client, primary, replica);
   await replica.kill();
   await replica.restart();
-  await named.get("k");
-  await assert.rejects(client.get("k"), /name it in seeds/);
+  await client.get("k");
+  assert.equal(await client.set("k", "v"), "OK");
 });
 
 test("it stays with a successor through a crash with an AOF", async (t) => {

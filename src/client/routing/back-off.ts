@@ -2,6 +2,8 @@
 import { jittered, realTime } from "../../env/real-time.ts";
 
 export const TIMEOUT_MS = 20_000;
+/** The pause after a refused login, since each one goes into the server's ACL LOG. */
+export const LOGIN_GAP_MS = 5000;
 const FIRST_MS = 25;
 const LONGEST_MS = 400;
 

@@ -8,6 +8,8 @@ export class ClientStatus implements SharedObserver {
   readonly emitter: ReturnType<typeof newEmitter> = newEmitter();
   /** The client knows its servers, and has lost the connection to no primary. */
   isReady = false;
+  /** Called when a shared connection breaks. */
+  onDisconnect: () => void = () => {};
   #phase: "starting" | "started" | "closed" = "starting";
   /** By address, the shared connections that were ever wanted. "refused" is a refused login. */
   readonly #links = new Map<string, "up" | "down" | "refused">();
@@ -47,7 +49,10 @@ export class ClientStatus implements SharedObserver {
 
   lost(address: string, error: Error): void {
     if (this.#phase === "closed") return;
-    if (this.#links.get(address) === "up") this.#emit("disconnect", { address, error });
+    if (this.#links.get(address) === "up") {
+      this.#emit("disconnect", { address, error });
+      this.onDisconnect();
+    }
     this.#links.set(
       address,
       error instanceof ReplyError && error.code !== "LOADING" ? "refused" : "down",

@@ -4,7 +4,7 @@
  */
 import { toBinary, writeAscii } from "../../base/bytes.ts";
 import { keySlot } from "../../base/crc16.ts";
-import { jittered, realTime } from "../../env/real-time.ts";
+import { jittered, realTime, within } from "../../env/real-time.ts";
 import { SLOTS } from "../../limits.ts";
 import { normalAddress } from "../addresses.ts";
 import { ConnectionError, ReplyError } from "../client-errors.ts";
@@ -12,9 +12,20 @@ import type { Word } from "../connection.ts";
 import type { Peers } from "../peers.ts";
 import type { ServerReply } from "../reply-reader.ts";
 import { bytesOf, infoOf, itemsOf, mapOf, numberOf, stringOf } from "../reply-values.ts";
+import { LOGIN_GAP_MS } from "./back-off.ts";
 import type { Topology } from "./client-types.ts";
-import { Deployment, type Survey } from "./deployment.ts";
-import { addressIn, askNode, type Report, roleIn, SCOPE_QUESTIONS } from "./node-report.ts";
+import { Deployment } from "./deployment.ts";
+import {
+  addressIn,
+  askNode,
+  MARK_QUESTIONS,
+  marksIn,
+  type Report,
+  roleIn,
+  SCOPE_QUESTIONS,
+} from "./node-report.ts";
+import type { Succession } from "./succession.ts";
+import { ANSWER_MS, type Survey } from "./survey.ts";
 
 export type Shard = { readonly primary: string; readonly replicas: readonly string[] };
 /** Puts a question to one node. */
@@ -23,8 +34,6 @@ type Scope = { readonly prefix: Buffer; address: string };
 
 const REFRESH_GAP_MS = 100;
 const LOOK_GAP_MS = 900;
-/** After a refused login, since each one goes into the server's ACL LOG. */
-const REFUSED_LOOK_GAP_MS = 600_000;
 /** A refresh takes this many incomplete answers as the truth. */
 const OPINIONS_MAX = 3;
 const REFUSED_LOGIN = /^(?:NOAUTH|WRONGPASS|NOPERM) |^ERR .*(?:AUTH|password)/;
@@ -76,6 +85,10 @@ export class Directory {
   readonly deployment: Deployment;
   /** Called when the primaries or replicas may have changed. */
   onChange: () => void = () => {};
+  /** Called for an unreachable primary, once another server has its place. */
+  onReplaced: (address: string) => void = () => {};
+  /** Why the last refresh has not taken the servers that answered. */
+  refusals: readonly string[] = [];
   /** Like `scopes`, with those that have no writer. */
   #prefixes: readonly { readonly prefix: Buffer; readonly name: string }[] = [];
   /** The members of a quorum, any of which may be the next primary. */
@@ -94,8 +107,6 @@ export class Directory {
   #nextRefreshMs = 0;
   /** Infinity while `lookForReplicas` asks, and once the server has denied ROLE. */
   #nextLookMs = 0;
-  /** The former primaries that `lookForReturns` is asking. */
-  readonly #sought = new Set<string>();
   /** False once a server has not known SCOPE, so that its error counters stay quiet. */
   #hasScopes = true;
   /** The nodes that any map of the cluster has named. */
@@ -156,8 +167,8 @@ export class Directory {
 
   /** Whether the client has left this server for another, outside a cluster or quorum. */
   hasAbandoned(address: string): boolean {
-    const { kind, primary } = this.deployment;
-    return kind === "single" && address !== primary && !this.nodes().includes(address);
+    const { succession } = this.deployment;
+    return succession !== null && address !== succession.primary && !this.nodes().includes(address);
   }
 
   #candidates(): string[] {
@@ -203,48 +214,49 @@ export class Directory {
     return hasLeft;
   }
 
-  /** Outside a cluster or quorum, asks the primary whether its role or its replicas have changed. */
+  /** Outside a cluster or quorum, asks the primary whether its role, replicas or IDs have changed. */
   async lookForReplicas(): Promise<void> {
-    const { primary } = this.deployment;
-    if (primary === null || realTime.nowMs() < this.#nextLookMs) return;
+    const { succession } = this.deployment;
+    if (succession === null || realTime.nowMs() < this.#nextLookMs) return;
     this.#nextLookMs = Infinity;
-    let gapMs = LOOK_GAP_MS;
-    const reply = await this.#peers.ask(primary, "ROLE").catch((error: Error) => {
-      if (error instanceof ReplyError) gapMs = REFUSED_LOOK_GAP_MS;
-      return null;
-    });
-    if (reply?.mark === "-" && !/^(?:LOADING|BUSY) /.test(stringOf(reply))) return;
-    this.#nextLookMs = realTime.nowMs() + gapMs;
+    const { primary } = succession;
+    const answer = await this.#askPrimary(succession);
+    if (answer instanceof ReplyError) {
+      this.#nextLookMs = realTime.nowMs() + LOGIN_GAP_MS;
+      return;
+    }
+    const [role, ...infos] = answer ?? [];
+    if (role?.mark === "-" && !/^(?:LOADING|BUSY) /.test(stringOf(role))) return;
+    this.#nextLookMs = realTime.nowMs() + (role === undefined ? 0 : LOOK_GAP_MS);
     const isNews =
-      reply === null
-        ? !this.isLone && gapMs === LOOK_GAP_MS
-        : reply.mark !== "-" && this.deployment.isNews(roleIn(reply, primary));
+      role === undefined
+        ? !this.isLone
+        : role.mark !== "-" && succession.isNews(roleIn(role, primary), marksIn("single", infos));
     if (!isNews) return;
     const known = this.nodes();
     await this.refresh();
     for (const address of this.nodes()) if (!known.includes(address)) void this.#tryOut(address);
   }
 
+  /** While the primary is silent, the other nodes are asked. Null if it gives no answer. */
+  async #askPrimary(succession: Succession): Promise<ServerReply[] | ReplyError | null> {
+    const { hasMarks, primary } = succession;
+    const sinceMs = realTime.nowMs();
+    const asked = this.#peers
+      .send(primary, [["ROLE"], ...(hasMarks ? MARK_QUESTIONS.single : [])])
+      .catch((error: Error) => (error instanceof ReplyError ? error : null));
+    const ended = asked.then(() => true);
+    while (!this.isLone && !(await within(ANSWER_MS, ended))) {
+      if (succession.primary !== primary) return null;
+      succession.noteSilence(sinceMs);
+      await this.refresh(true);
+    }
+    return asked;
+  }
+
   /** A new replica may announce an address that leads nowhere from here. Reads then avoid it. */
   async #tryOut(address: string): Promise<void> {
     await this.#ask(address, false).catch(() => this.suspects.set(address, realTime.nowMs()));
-  }
-
-  /** Asks the primaries that the client has left whether they are back. */
-  lookForReturns(): void {
-    const look = async (address: string): Promise<void> => {
-      this.#sought.add(address);
-      const reply = await this.#peers.ask(address, "ROLE").catch((error: Error) => error);
-      // A server that refuses the login is another one, and is not asked again.
-      if (reply instanceof ReplyError) return;
-      if (!(reply instanceof Error)) {
-        await this.#refreshing;
-        this.deployment.noteReturn(address);
-        await this.refresh();
-      }
-      this.#sought.delete(address);
-    };
-    for (const address of this.deployment.left) if (!this.#sought.has(address)) void look(address);
   }
 
   /** See `Peers.isAlive`. */
@@ -274,6 +286,7 @@ export class Directory {
       .sort((a, b) => a.rank - b.rank)
       .map(({ address }) => address);
     const causes: string[] = [];
+    const refusals: string[] = [];
     let opinions = 0;
     let refusal = null as ReplyError | null;
     const reject = (address: string, cause: string): void => {
@@ -288,7 +301,16 @@ export class Directory {
           reject(address, error instanceof ConnectionError ? message : `${address}: ${message}`);
           return null;
         }),
-      reject: (address, why) => reject(address, `${address}: ${why}`),
+      reject: (address, why) => {
+        refusals.push(`${address}: ${why}`);
+        reject(address, refusals.at(-1)!);
+      },
+      replace: async (report) => {
+        const before = [...this.primaries().keys()];
+        const mayEnd = await survey.adopt(report);
+        for (const address of before) if (!this.primaries().has(address)) this.onReplaced(address);
+        return mayEnd;
+      },
       adopt: async (report) => {
         opinions++;
         const isComplete = await this.#adopt(report);
@@ -298,6 +320,7 @@ export class Directory {
       },
     };
     await this.deployment.find(survey, ranked);
+    this.refusals = refusals;
     this.onChange();
     if (opinions > 0) return null;
     const text = `No node tells who serves the keys. ${causes.join("; ")}`;
@@ -306,8 +329,8 @@ export class Directory {
   }
 
   async #ask(address: string, willRepeat: boolean): Promise<Report> {
-    const { kind } = this.deployment;
-    const isLone = this.#candidates().length === 1;
+    const { kind, succession } = this.deployment;
+    const isLone = this.#candidates().length === 1 && !succession?.hasStandbys;
     try {
       return await askNode(this.#peers, address, { kind, hasScopes: this.#hasScopes, isLone });
     } finally {

@@ -10,8 +10,6 @@ export type DeploymentKind = "cluster" | "quorum" | "single";
 export type Role = {
   /** Null for a primary, and "" for a replica that knows of none. */
   readonly follows: string | null;
-  /** It has reached that primary anew, and waits for a copy or loads it. */
-  readonly isSyncing: boolean;
   readonly replicas: readonly string[];
 };
 
@@ -24,8 +22,15 @@ export type Report = Role & {
   readonly scopes: readonly ServerReply[] | null;
   /** The names by which nodes of one deployment are known to belong together. */
   readonly marks: readonly string[];
+  /** The ID of its process; "" if it was not asked, or does not tell. */
+  readonly run: string;
   /** It had lost its primary when it was promoted. Only ZeroHop tells. */
   readonly wasOrphaned?: boolean;
+};
+
+/** What a server outside a cluster or quorum says to `MARK_QUESTIONS`. */
+export type Identity = Pick<Report, "marks" | "run" | "wasOrphaned"> & {
+  readonly isReplica: boolean;
 };
 
 /** What the client knows, so that it asks nothing that only raises a server's error counters. */
@@ -66,6 +71,16 @@ export function marksIn(kind: DeploymentKind, replies: readonly ServerReply[]): 
   return [...new Set(marks)].filter((mark) => /[^0]/.test(mark));
 }
 
+export function identityIn(replies: readonly ServerReply[]): Identity {
+  const replication = infoOf(replies[0]);
+  return {
+    marks: marksIn("single", replies),
+    run: infoOf(replies[1])["run_id"] ?? "",
+    isReplica: replication["role"] === "slave",
+    wasOrphaned: replication["promoted_without_link"] === "1",
+  };
+}
+
 export function addressIn([host, port]: readonly ServerReply[], asked: string): string {
   return normalAddress(`${stringOf(host)}:${stringOf(port)}`, asked);
 }
@@ -75,10 +90,10 @@ export function roleIn(reply: ServerReply | undefined, asked: string): Role {
   const [name, ...rest] = itemsOf(reply);
   if (stringOf(name) === "slave") {
     const follows = numberOf(rest[1]) === 0 ? "" : addressIn(rest, asked);
-    return { follows, isSyncing: /^(?:handshake|sync)$/.test(stringOf(rest[2])), replicas: [] };
+    return { follows, replicas: [] };
   }
   const replicas = itemsOf(rest[1]).map((each) => addressIn(itemsOf(each), asked));
-  return { follows: null, isSyncing: false, replicas };
+  return { follows: null, replicas };
 }
 
 export function hasOwnersIn(settings: ServerReply | undefined): boolean {
@@ -100,12 +115,14 @@ export async function askNode(peers: Peers, address: string, known: Knowledge): 
     (known.kind === "cluster" || !hasOwnersIn(await peers.ask(address, ...OWNER_SETTINGS)));
   const kind: DeploymentKind = isMember ? "quorum" : isCluster ? "cluster" : "single";
   const needsRole = slots === null || kind === "single";
-  const role = roleIn(needsRole ? await peers.ask(address, "ROLE") : undefined, address);
+  const said = needsRole ? await peers.ask(address, "ROLE") : undefined;
+  // A server that is busy with a script would look like a primary without replicas.
+  if (known.kind === "single" && stringOf(said).startsWith("BUSY ")) checked(said!);
+  const role = roleIn(said, address);
   const report = { address, kind, slots, scopes, ...role };
   if (kind !== "single")
-    return { ...report, marks: marksIn(kind, [isMember ? scopes![1]! : slots!]) };
+    return { ...report, run: "", marks: marksIn(kind, [isMember ? scopes![1]! : slots!]) };
   const isLone = known.isLone && !slots && role.follows === null && role.replicas.length === 0;
   const replies = isLone ? [] : await peers.send(address, MARK_QUESTIONS.single);
-  const wasOrphaned = infoOf(replies[0])["promoted_without_link"] === "1";
-  return { ...report, marks: marksIn(kind, replies), wasOrphaned };
+  return { ...report, ...identityIn(replies) };
 }

@@ -93,6 +93,11 @@ export class Router implements BacklogHost {
     ));
     this.#liveness = new Liveness(new Peers(access, STALL_MS, introduction));
     directory.onChange = () => this.status.noteTopology(directory.topology());
+    directory.onReplaced = (address) => this.peers.drop(address);
+    // The sooner the replicas are asked, the likelier they are seen before a promotion.
+    this.status.onDisconnect = () => {
+      if (directory.deployment.succession?.hasStandbys) void directory.refresh();
+    };
     this.peers.observer = this.status;
     for (const peers of [this.peers, this.#readers])
       peers.verify = (address, ask) => directory.deployment.verify(address, ask);
@@ -112,8 +117,8 @@ export class Router implements BacklogHost {
     const { directory } = this;
     if (this.startup.phase !== "done") return;
     for (const address of this.status.lostPrimaries()) this.dial(address, () => {});
-    if (directory.deployment.hasStandbys) void directory.lookForReplicas();
-    directory.lookForReturns();
+    const { succession } = directory.deployment;
+    if (succession?.hasStandbys || succession?.isLost) void directory.lookForReplicas();
     void this.#dropReplaced();
     // Calls are waiting for a failover, so look for it twice as often.
     if (!directory.isLone && this.peers.stalled(STALL_MS).length > 0)
@@ -228,15 +233,11 @@ export class Router implements BacklogHost {
   }
 
   explained(error: Error, { address }: Target): Error {
-    const { informant } = this.directory;
-    if (
-      !(error instanceof ConnectionError) ||
-      error.code !== "UNREACHABLE" ||
-      informant === address
-    )
-      return error;
+    if (!(error instanceof ConnectionError) || error.code !== "UNREACHABLE") return error;
+    const { informant, refusals } = this.directory;
     const hint = `${informant} announces this address. If the node has another one from here, set addressMap.`;
-    return new ConnectionError(error.code, `${error.message}. ${hint}`);
+    const parts = [error.message, ...refusals, ...(informant === address ? [] : [hint])];
+    return new ConnectionError(error.code, [...new Set(parts)].join(". "));
   }
 
   #checkMapFor({ requests, slot }: Errand): void {
