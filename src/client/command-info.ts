@@ -1,4 +1,5 @@
 /** What a server's COMMAND says about each command: its flags, and where its keys are. */
+import { toBinary } from "../base/bytes.ts";
 import { type ElementReader, ERROR, INTEGER, STATUS } from "../base/element-reader.ts";
 import type { Word } from "./connection.ts";
 import type { Request } from "./peers.ts";
@@ -18,6 +19,10 @@ export type Info = {
   readonly keySpecs: readonly KeySpec[];
   readonly isRead: boolean;
   readonly mayWrite: boolean;
+  /** It changes nothing, although it has no flag that says so. */
+  readonly isInquiry: boolean;
+  /** It touches no other keys than those of `keySpecs`. */
+  readonly namesAllKeys: boolean;
   /** It changes the state of a connection, which others share. */
   readonly isStateful: boolean;
   readonly mayBlock: boolean;
@@ -37,6 +42,11 @@ const SPEC_NUMBERS = [
 
 const STATEFUL =
   /^(multi|exec|discard|(un)?watch|[ps]?(un)?subscribe|monitor|p?sync|replconf|select|hello|auth|reset|quit|asking|read(only|write)|client\|(reply|tracking)|script\|debug)$/;
+
+const INQUIRY = /^(?:ping|echo|time|info|role)$/;
+const WITHOUT_KEYS = /^(?:ping|echo|time|role|publish|multi|exec)$/;
+/** Patterns, indexes and compaction rules lead to further keys. */
+const REACHES_FURTHER = /^(?:sort|migrate$|ft\.|ts\.)/;
 
 /** For a server that does not tell. */
 const BLOCKING = /^b(?:[lr]pop|lmove|rpoplpush|[lz]mpop|zpopm(?:in|ax))$/;
@@ -174,6 +184,9 @@ function infoOf(name: string, marks: ReadonlySet<string>, specs: readonly Fields
     ...Object.fromEntries(SPEC_NUMBERS.map((field) => [field, Number(spec[field] ?? -1)])),
     keyword: spec["keyword"]?.toLowerCase(),
   })) as KeySpec[];
+  const isScript = /^(?:eval|evalsha|fcall)(?:_ro)?$/.test(name);
+  const isLocated = ({ index, keyword }: KeySpec): boolean => index > 0 || keyword !== undefined;
+  const hasKeys = keySpecs.length > 0 && keySpecs.every(isLocated);
   return {
     name,
     marks,
@@ -181,7 +194,9 @@ function infoOf(name: string, marks: ReadonlySet<string>, specs: readonly Fields
     isRead,
     mayWrite: marks.has("write") || !isHarmless,
     isStateful: STATEFUL.test(name),
-    isScript: /^(?:eval|evalsha|fcall)(?:_ro)?$/.test(name),
+    isScript,
+    isInquiry: INQUIRY.test(name),
+    namesAllKeys: hasKeys ? !isScript && !REACHES_FURTHER.test(name) : WITHOUT_KEYS.test(name),
     mayBlock: marks.has("@blocking") || BLOCKING.test(name) || name.startsWith("xread"),
   };
 }
@@ -220,6 +235,17 @@ export class CommandInfo {
       this.#containers.add(name);
       this.#add(subcommand);
     }
+  }
+
+  /** The keys of some requests, as binary strings. Null if they may touch others too. */
+  touchedBy(requests: readonly Request[]): string[] | null {
+    const keys: Word[] = [];
+    for (const words of requests) {
+      const info = this.of(words);
+      if (!info.namesAllKeys) return null;
+      keysOf(info, words, keys);
+    }
+    return keys.map((key) => toBinary(typeof key === "object" ? key : String(key)));
   }
 
   /** An unknown command has no marks and no keys. */

@@ -281,6 +281,27 @@ test("a script that returns a server's own text runs once", async (t) => {
   assert.equal(figureOf(node!, "cmdstat_fcall:calls="), texts.length);
 });
 
+test("reads and PING pass a refused write of another key", async (t) => {
+  const { client, server, store } = await start(t, { timeoutMs: 600_000 });
+  await client.mset({ page: "hello", é: "1" });
+  await store.callAsync("REPLICAOF", "127.0.0.1", server.port);
+  const written = client.incr(Buffer.from("é"));
+  await client.ping();
+  const published = client.publish("news", "hello");
+  const later = [client.get("é"), client.runScript("return redis.call('GET', 'é')")];
+  const signal = AbortSignal.timeout(30_000);
+  const behindScript = client.get("page");
+  assert.equal(await client.ping({ signal }), "PONG");
+  await store.callAsync("REPLICAOF", "NO", "ONE");
+  const all = [written, published, ...later, behindScript];
+  assert.deepEqual(await Promise.all(all), [2, 0, "2", "2", "hello"]);
+  await store.callAsync("REPLICAOF", "127.0.0.1", server.port);
+  client.incr("é").catch(() => {});
+  await client.ping({ signal });
+  client.publish("news", "hello").catch(() => {});
+  assert.equal(await client.get("page", { signal }), "hello");
+});
+
 test("a read that has waited behind a refused write does not share its error", async (t) => {
   const { client, server, store } = await start(t, { timeoutMs: 500 });
   await client.set("k", "v");

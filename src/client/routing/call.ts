@@ -15,7 +15,7 @@ import {
   refusalIn,
   withCallers,
 } from "../client-errors.ts";
-import { commandName, lowerWord, provesWrite, type Timeout } from "../command-info.ts";
+import { type CommandInfo, commandName, lowerWord, provesWrite, type Timeout } from "../command-info.ts";
 import { type Connection, ownCopy, Waiting, type Word } from "../connection.ts";
 import type { Peers, Request } from "../peers.ts";
 import { valueOf } from "../reply-values.ts";
@@ -37,6 +37,8 @@ export type Errand = {
   readonly slot: number | null;
   readonly key?: Word | undefined;
   readonly isRead: boolean;
+  /** Finds the keys of the requests. Without it, they may touch any. */
+  readonly commands?: CommandInfo;
   /** Whether WAIT must count it. A command such as PING is neither a read nor a write. */
   readonly mayWrite?: boolean;
   /** A script or function, outside a transaction. */
@@ -154,6 +156,7 @@ export class Call extends Waiting implements Waiter, Part {
   private resultBytes = 0;
   private witnesses: Witnesses | null = null;
   private sentAt = 0;
+  private knownKeys: readonly string[] | null | undefined = undefined;
 
   constructor(router: CallRouter, errand: Errand, reading: Reading, target: Target) {
     super(router.timeoutMs);
@@ -166,6 +169,25 @@ export class Call extends Waiting implements Waiter, Part {
 
   get isApart(): boolean {
     return this.errand.awaits !== undefined;
+  }
+
+  get mayWrite(): boolean {
+    return this.errand.mayWrite === true;
+  }
+
+  get onlyReads(): boolean {
+    const { commands, isRead, mayWrite, requests } = this.errand;
+    return isRead || (!mayWrite && requests.length === 1 && !!commands?.of(requests[0]!).isInquiry);
+  }
+
+  get keys(): readonly string[] | null {
+    const { commands, requests } = this.errand;
+    if (this.knownKeys === undefined) this.knownKeys = commands?.touchedBy(requests) ?? null;
+    return this.knownKeys;
+  }
+
+  get hasFailed(): boolean {
+    return this.retries?.hasFailed === true;
   }
 
   get spansServer(): boolean {
@@ -217,16 +239,6 @@ export class Call extends Waiting implements Waiter, Part {
     if (redirectEndMs === 0 || redirectEndMs < realTime.nowMs())
       this.target = this.router.primaryFor(this.errand, this.reason !== null);
     return this.target.address;
-  }
-
-  /** A server that refuses writes may still answer reads, so a read gets one attempt of its own. */
-  expire(reason: Error): void {
-    const isOthers = reason instanceof ReplyError && !this.retrying.hasFailed;
-    if (!isOthers || this.errand.mayWrite || this.isApart) this.refuse(reason);
-    else {
-      this.place = "sent";
-      this.router.peers.share(this.aim(), this);
-    }
   }
 
   /** Goes on once the calls before it have been answered, unless one of them was refused. */

@@ -133,7 +133,7 @@ export class Sender implements SendHost {
   async watch(keys: readonly Word[], oversight?: Oversight): Promise<OpenWatch> {
     this.#refuseCrossSlot(keys);
     this.#refuseCrossWriter(keys);
-    return this.watches.begin(keys, keys.map(slotOf), oversight);
+    return this.watches.begin(keys, this.#traits.commands, oversight);
   }
 
   /**
@@ -173,6 +173,7 @@ export class Sender implements SendHost {
       slot: how.slot ?? slot,
       key,
       isRead,
+      commands: this.#traits.commands,
       mayWrite,
       isScript: !how.isAtomic && first!.isScript,
       awaits,

@@ -6,9 +6,11 @@
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { realTime } from "../../env/real-time.ts";
 import { closedError, ReplyError } from "../client-errors.ts";
+import type { CommandInfo } from "../command-info.ts";
 import type { Connection, Word } from "../connection.ts";
 import { BackOff } from "./back-off.ts";
 import { Call, type Errand, type Target } from "./call.ts";
+import { slotOf } from "./directory.ts";
 import type { Oversight } from "./oversight.ts";
 import type { Router } from "./router.ts";
 
@@ -96,14 +98,16 @@ export class Watches {
 
   async begin(
     keys: readonly Word[],
-    slots: readonly number[],
+    commands: CommandInfo,
     oversight: Oversight | undefined,
   ): Promise<OpenWatch> {
+    const slots = keys.map(slotOf);
     const errand: Errand = {
       requests: [["WATCH", ...keys]],
       slot: slots[0]!,
       key: keys[0],
       isRead: true,
+      commands,
       awaits: "turn",
       oversight,
     };
