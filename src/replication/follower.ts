@@ -356,6 +356,7 @@ export class Follower implements UpstreamHost {
           has,
           sync: this.syncIntroduction(),
           checkReport: finder && ((line) => finder.check(endpoint, line)),
+          onShard: finder && ((reason) => finder.explain(reason)),
           owners: context.topology && {
             announced: context.topology.announcement,
             heard: (primaryOwners) => this.parts.settings.changeReplication({ primaryOwners }),

@@ -27,6 +27,8 @@ export type Introduction = {
   readonly sync?: { readonly id: string; heard(offer: SyncOffer | null): boolean } | null;
   /** Takes the primary's `MemberReport`, and returns why it must not be followed, or null. */
   readonly checkReport?: Check | null;
+  /** If set, a node of a cluster with several shards is not followed, and this is told why. */
+  readonly onShard?: ((reason: string) => void) | null;
   /** The history and offset that this server already has. */
   readonly has: WantedPart;
 };
@@ -44,7 +46,28 @@ export type Agreement =
 /** Returns null for an acceptable reply, or the reason why the primary cannot be followed. */
 type Check = (line: string) => string | null;
 
-type Step = { readonly words: readonly string[]; readonly check: Check };
+type Step = { readonly words: readonly string[]; readonly check: Check; isDue?(): boolean };
+
+export const ONE_SHARD =
+  "The server is a node of a cluster with several shards, so a replica would lack the other shards' keys. For local reads, use the cache of zerohop/client";
+
+/** Shard owners look like a cluster too, but each sends all keys. */
+function shardSteps(onShard: (reason: string) => void): Step[] {
+  let shards = 0;
+  const count: Check = (text) => {
+    shards = Number(/^cluster_size:(\d+)/m.exec(text)?.[1] ?? 0);
+    return null;
+  };
+  const hasOwners: Check = (line) => {
+    if (line.startsWith("+OK ")) return null;
+    onShard(ONE_SHARD);
+    return ONE_SHARD;
+  };
+  return [
+    { words: ["CLUSTER", "INFO"], check: count },
+    { words: ["REPLCONF", "zerohop-owners", ""], check: hasOwners, isDue: () => shards > 1 },
+  ];
+}
 
 /** As in Redis, an authentication error in reply to PING still shows that the primary is alive. */
 function isThere(line: string): string | null {
@@ -77,6 +100,7 @@ function stepsOf(about: Introduction): Step[] {
   const { address, login, name, nodeId, owners, port, primaryId, sync } = about;
   const steps: Step[] = [{ words: ["PING"], check: isThere }];
   if (login.length > 0) steps.push({ words: ["AUTH", ...login], check: isLetIn });
+  if (about.onShard) steps.push(...shardSteps(about.onShard));
   steps.push({ words: ["REPLCONF", "listening-port", String(port)], check: anything });
   if (address !== "") steps.push({ words: ["REPLCONF", "ip-address", address], check: anything });
   if (name !== "") steps.push({ words: ["REPLCONF", "zerohop-name", name], check: anything });
@@ -111,6 +135,8 @@ function stepsOf(about: Introduction): Step[] {
 export class Handshake {
   private readonly steps: Step[];
   private readonly has: WantedPart;
+  /** The lines so far of a reply that has several, and its whole length. */
+  private text: { lines: string; readonly length: number } | null = null;
 
   constructor(about: Introduction) {
     this.steps = stepsOf(about);
@@ -122,12 +148,26 @@ export class Handshake {
     return requestBytes(this.steps[0]!.words);
   }
 
-  /** Takes a reply; returns the next request, or the outcome of the handshake. */
-  answer(line: string): Uint8Array | Agreement {
+  /** Takes a line; returns the next request, the outcome of the handshake, or null for more. */
+  answer(line: string): Uint8Array | Agreement | null {
+    const { text } = this;
+    if (text === null) {
+      if (this.steps.length === 0 || !/^\$[1-9]\d{0,3}$/.test(line)) return this.take(line);
+      this.text = { lines: "", length: Number(line.slice(1)) };
+      return null;
+    }
+    text.lines += `${line}\r\n`;
+    if (text.lines.length < text.length) return null;
+    this.text = null;
+    return this.take(text.lines);
+  }
+
+  private take(line: string): Uint8Array | Agreement {
     const step = this.steps.shift();
     if (step === undefined) return this.agree(line);
     const reason = step.check(line);
     if (reason !== null) return { kind: "failed", reason };
+    if (this.steps[0]?.isDue?.() === false) this.steps.shift();
     const next = this.steps[0];
     if (next !== undefined) return requestBytes(next.words);
     const { id, isFailover, offset } = this.has;

@@ -77,7 +77,8 @@ export class PrimaryFinder {
     return `The member ${host}:${port} lacks a scope that this replica has: ${lost.join(", ")}`;
   }
 
-  private explain(lack: string): void {
+  /** Tells the application why a server is not followed, once. */
+  explain(lack: string): void {
     const { host, port } = this.configured;
     const { context, hosting } = this.parts;
     if (lack !== this.explained)

@@ -98,6 +98,7 @@ export class Upstream implements LinkHandler {
       return;
     }
     const next = this.handshake.answer(line);
+    if (next === null) return;
     if (next instanceof Uint8Array) {
       this.send(next);
       return;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { open, openReplica } from "../../src/entries/index.ts";
+import { startCluster } from "../../src/testing/cluster.ts";
 import { startServer } from "../../src/testing/server.ts";
 import { line } from "../quorum/members.ts";
 import { linked, say, until } from "../replication/support.ts";
@@ -179,4 +180,22 @@ test("a write that only the creator can log fails while the creator blocks for i
     Atomics.wait(flag, 0, 0);`;
   const { stdout } = await runProgram(process.execPath, ["--input-type=module", "-e", program]);
   assert.equal(stdout, "TIMEOUT\n");
+});
+
+test("a replica refuses a node that has only a part of the keys", async (t) => {
+  const [whole, sharded] = [
+    await startCluster({ primaries: 1, replicas: 0, replDisklessSyncDelay: 0 }),
+    await startCluster({ primaries: 2, replicas: 0, replDisklessSyncDelay: 0 }),
+  ];
+  const owners = await startZeroHop({ "shard-owners": 2, "repl-diskless-sync-delay": 0 });
+  t.after(() => Promise.all([whole.stop(), sharded.stop(), owners.stop()]));
+  const part = `127.0.0.1:${sharded.nodes[0]!.port}`;
+  await assert.rejects(openReplica(part), { code: "OPTION", message: /several shards/ });
+  whole.nodes[0]!.store!.mset({ "{k}a": 1, "{k}b": 2 });
+  await (await owners.connect()).call("MSET", "a", "1", "b", "2");
+  for (const port of [whole.nodes[0]!.port, owners.port, owners.ownerPorts[1]!]) {
+    const replica = await openReplica(`127.0.0.1:${port}`);
+    t.after(() => replica.close());
+    assert.equal(replica.dbsize(), 2);
+  }
 });

@@ -7,6 +7,7 @@ import type { CommandTable } from "../../commands/core/table.ts";
 import { waitingDisk } from "../../env/files/disk.ts";
 import { realTime } from "../../env/real-time.ts";
 import { survey } from "../../journal/opening/survey.ts";
+import { ONE_SHARD } from "../../replication/handshake.ts";
 import { startThread } from "../open.ts";
 import { configOf } from "../options.ts";
 import { Store } from "../store.ts";
@@ -41,6 +42,10 @@ export async function openReplicaStore(
     thread.attend();
     const state = context.replication.primary?.state;
     if (state === "connected") break;
+    if (thread.lastWarning.includes(ONE_SHARD)) {
+      thread.close(false);
+      throw new StoreError(`OPTION url: ${ONE_SHARD}`);
+    }
     // A primary that has answered may take long for its snapshot; repl-timeout bounds that.
     if (realTime.nowMs() - sinceMs < timeoutMs || state === "sync" || state === "handshake")
       continue;
