@@ -10,7 +10,7 @@ export type Value = Text | number | bigint;
  * items throws.
  */
 export type Many<Item> = (Item | readonly Item[])[];
-/** An argument of `call`. Numbers are sent as decimal strings. */
+/** An argument of `call`. Numbers are sent as decimal strings, integers with all digits. */
 export type Word = Text | number | bigint;
 
 const WORDS = "a string, a number, a Buffer or a Uint8Array";
@@ -22,12 +22,19 @@ export function checkWord(word: unknown, index: number): void {
   throw wrongWord(word, index);
 }
 
+/** A number's text has at most 17 digits of its own, so a larger integer goes as a bigint. */
+export function exactNumber(number: number): number | bigint {
+  const isLarge = Math.abs(number) > Number.MAX_SAFE_INTEGER && Number.isFinite(number);
+  return isLarge ? BigInt(number) : number;
+}
+
 /**
  * Like `checkWord`, for a call that is sent later or again. Returns a copy of bytes, since the
  * caller may reuse them.
  */
 export function fixedWord(word: unknown, index: number): Word {
-  if (typeof word === "string" || typeof word === "number" || typeof word === "bigint") return word;
+  if (typeof word === "string" || typeof word === "bigint") return word;
+  if (typeof word === "number") return exactNumber(word);
   if (!isUint8Array(word)) throw wrongWord(word, index);
   const copy = Buffer.allocUnsafe(trueLength(word)!);
   if (copy.length > 0) copy.set(word);

@@ -8,7 +8,7 @@ type Details = { readonly command?: string | undefined; readonly cause?: unknown
 export class ReplyError extends Error {
   readonly code: string;
   /** The command that has failed, in upper case. */
-  command: string | undefined;
+  command?: string | undefined;
   /** Of an `exec()` that has run: each command's result or error. */
   declare replies?: unknown[];
   /** The places of the errors in `replies`. */
@@ -29,7 +29,7 @@ export class ReplyError extends Error {
 export class ConnectionError extends Error {
   readonly code: "UNREACHABLE" | "LOST" | "CLOSED";
   /** The command that has failed, in upper case. */
-  command: string | undefined;
+  command?: string | undefined;
 
   constructor(code: ConnectionError["code"], text: string, details: Details = {}) {
     super(text, details);

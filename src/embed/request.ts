@@ -10,7 +10,7 @@
  */
 
 import type { Word } from "../api/words.ts";
-import { isUint8Array, trueLength, wrongWord } from "../api/words.ts";
+import { exactNumber, isUint8Array, trueLength, wrongWord } from "../api/words.ts";
 import { Args } from "../base/args.ts";
 import { writeAscii, writeUtf8 } from "../base/bytes.ts";
 import { bigStart, makeBigBlock } from "../keyspace/values/big-string.ts";
@@ -102,7 +102,8 @@ export class RequestWriter {
   add(word: Word): void {
     if (typeof word === "string") this.addText(word);
     else if (isUint8Array(word)) this.addBytes(word);
-    else if (typeof word === "number" || typeof word === "bigint") this.addText(String(word));
+    else if (typeof word === "number") this.addText(String(exactNumber(word)));
+    else if (typeof word === "bigint") this.addText(String(word));
     else this.refuse(word);
   }
 

@@ -281,7 +281,7 @@ test("arguments of every type and size read back as they were at the call", asyn
       () => memory.subarray(at, at + size).fill(random.bytes(7)),
       () => new Uint8Array(memory.fill(random.bytes(5), at, at + size).buffer, at, size),
       () => random.pick(["x", "é", "€", "😀", "\r\n", "\0"]).repeat(size >> random.below(3)),
-      () => random.pick([0, -1, 0.1, 2 ** 53, 1e21]),
+      () => random.pick([0, -1, 0.1, 2 ** 53, -(2 ** 60), 1e21]),
       () => BigInt(random.below(1000)) ** 9n,
     ])();
   };
@@ -302,7 +302,8 @@ test("arguments of every type and size read back as they were at the call", asyn
     const expected: Buffer[] = [];
     const calls = Array.from({ length: 80 }, (_, i) => {
       const word = draw();
-      expected.push(Buffer.from(typeof word === "object" ? word : String(word)));
+      const exact = Number.isInteger(word) ? BigInt(word as number) : word;
+      expected.push(Buffer.from(typeof exact === "object" ? exact : String(exact)));
       return random.pick(ways)(`key:${i}`, word);
     });
     if (isDown) await server.restart();

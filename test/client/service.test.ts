@@ -281,6 +281,38 @@ test("a script that returns a server's own text runs once", async (t) => {
   assert.equal(figureOf(node!, "cmdstat_fcall:calls="), texts.length);
 });
 
+test("an aborted WAIT stops asking, and an aborted quit closes", async (t) => {
+  const { client, server } = await start(t, { timeoutMs: 600_000 });
+  const blocked = (): number => figureOf(server, "blocked_clients:");
+  const first = new AbortController();
+  const aborted = assert.rejects(client.callAny("WAIT", 1, 0, { signal: first.signal }));
+  await eventually(() => blocked() === 1);
+  first.abort();
+  await aborted;
+  let idleLooks = 0;
+  await eventually(() => (idleLooks = blocked() === 0 ? idleLooks + 1 : 0) === 25);
+  const pending = assert.rejects(client.callAny("WAIT", 1, 0));
+  const second = new AbortController();
+  const quitting = client.quit({ signal: second.signal });
+  second.abort(new Error("enough"));
+  await Promise.all([assert.rejects(quitting, /enough/), pending]);
+});
+
+test("a read from a stream's end misses no entry when it is sent again", async (t) => {
+  const { client, server, store } = await start(t);
+  store.xadd("old", { n: 0 });
+  const read = client.xreadBlock({ old: "$", none: "$" }, { timeout: 20 });
+  await eventually(() => figureOf(server, "blocked_clients:") === 1);
+  store.call("CLIENT", "KILL", "TYPE", "normal");
+  const ids = [store.xadd("old", { n: 1 }), store.xadd("none", { n: 1 })];
+  assert.deepEqual(
+    [...(await read).values()].flat().map(({ id }) => id),
+    ids,
+  );
+  await client.set("text", "v");
+  await assert.rejects(client.xreadBlock({ text: "$" }), { code: "WRONGTYPE", command: "XREAD" });
+});
+
 test("reads and PING pass a refused write of another key", async (t) => {
   const { client, server, store } = await start(t, { timeoutMs: 600_000 });
   await client.mset({ page: "hello", é: "1" });

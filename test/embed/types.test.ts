@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { allMethods } from "../../scripts/generate-embed-docs.ts";
 import { METHOD_NAMES, prepare } from "../../src/api/methods.ts";
-import { ClusterClient } from "../../src/entries/client.ts";
+import { ClusterClient, type ReplyError } from "../../src/entries/client.ts";
 import {
   type Multi,
   open,
@@ -157,5 +157,49 @@ test("a surplus argument is refused and changes nothing, but those of a callback
   ];
   for (const [call, message] of refused) assert.throws(call, { name: "TypeError", message });
   assert.deepEqual([multi.exec(), store.get("n")], [[], "1"]);
+  await store.close();
+});
+
+test("wrappers, fakes and callbacks that know no signal compile, and so do signals", async () => {
+  const store = open();
+  const client = await ClusterClient.connect(await store.listen());
+  const view: Pick<ClusterClient, "sadd" | "del" | "set" | "callAny"> = {
+    sadd: (key, ...members) => client.sadd(`app:${key}`, ...members),
+    del: async (...all) => store.del(...all),
+    set: async (key: Text, value: Text) => assert.fail(`${key} ${value}`),
+    callAny: async (name) => name,
+  };
+  assert.deepEqual([await view.sadd("s", 1, 2), await view.del("app:s")], [2, 1]);
+  assert.equal(await client.incr("n").then(client.ping.bind(client)), "PONG");
+  const fake: ReplyError = Object.assign(new Error("OOM"), { code: "OOM" });
+  assert.equal(fake.command, undefined);
+  const { signal } = new AbortController();
+  const results: [number, number, string | null, string[] | null, string | null] = [
+    await client.rpush("l", ...keys, { signal }),
+    await client.exists("l", "n", { signal }),
+    await client.lpop("l", { signal }),
+    await client.lpop("l", 1, { signal }),
+    await client.set("n", 2, { GET: true, signal }),
+  ];
+  assert.deepEqual(results, [2, 2, "a", ["b"], "1"]);
+  // @ts-expect-error: the signal comes last.
+  await assert.rejects(client.rpush("l", { signal }, "a"), TypeError);
+  await client.quit({ signal });
+  await store.close();
+});
+
+test("a large integer has its exact digits, in the store and in the client", async () => {
+  const store = open();
+  const client = await ClusterClient.connect(await store.listen());
+  const numbers = [2 ** 60, -(2 ** 62), 2 ** 70, 0.1, 1e-7, Infinity];
+  const texts = [...[2n ** 60n, -(2n ** 62n), 2n ** 70n].map(String), "0.1", "1e-7", "Infinity"];
+  store.rpush("direct", numbers);
+  store.multi().rpush("queued", numbers).exec();
+  await store.callAsync("RPUSH", "waiting", ...numbers);
+  await client.rpush("typed", numbers);
+  await client.callAny("RPUSH", "any", ...numbers);
+  for (const key of ["direct", "queued", "waiting", "typed", "any"])
+    assert.deepEqual(store.lrange(key, 0, -1), texts, key);
+  client.close();
   await store.close();
 });

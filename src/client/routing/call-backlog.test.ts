@@ -99,7 +99,10 @@ test("a read passes a refused write, unless an earlier write may touch its keys"
   assert.deepEqual(events.splice(0), ["1 sent"]);
   backlog.land(refused);
   await nextEvent();
-  assert.deepEqual(events, [2, 3, 4, 5, 7, 8, 9].map((n) => `${n} sent`));
+  assert.deepEqual(
+    events,
+    [2, 3, 4, 5, 7, 8, 9].map((n) => `${n} sent`),
+  );
 });
 
 test("a refused read holds up only the writes of its keys, and those behind them", async () => {

@@ -159,8 +159,7 @@ export class Backlog {
         (call.pause = pauseIn(this.#apartPauses, call.aim())).begin(refusal.reason);
     } else if (!call.mayWrite) this.#pauseRead(call, refusal);
     else if (refusal.of === "lane") (lane.pause ??= new Pause()).begin(refusal.reason);
-    else if (refusal.of === "server")
-      pauseIn(this.#pauses, refusal.address).begin(refusal.reason);
+    else if (refusal.of === "server") pauseIn(this.#pauses, refusal.address).begin(refusal.reason);
     if (!call.isApart && refusal.of === "server" && refusal.reason !== null)
       lane.heldAt = refusal.address;
     this.#claim(call, { address: call.aim(), isWide: refusal.of === "server" }, call.reason);

@@ -15,7 +15,13 @@ import {
   refusalIn,
   withCallers,
 } from "../client-errors.ts";
-import { type CommandInfo, commandName, lowerWord, provesWrite, type Timeout } from "../command-info.ts";
+import {
+  type CommandInfo,
+  commandName,
+  lowerWord,
+  provesWrite,
+  type Timeout,
+} from "../command-info.ts";
 import { type Connection, ownCopy, Waiting, type Word } from "../connection.ts";
 import type { Peers, Request } from "../peers.ts";
 import { valueOf } from "../reply-values.ts";
@@ -278,7 +284,9 @@ export class Call extends Waiting implements Waiter, Part {
     const peers = router.peersOf(target);
     const answered =
       awaits === "writes"
-        ? router.writeWaits.send(target.address, requests[0]!).then((n) => this.succeed(n))
+        ? router.writeWaits
+            .send(target.address, requests[0]!, how.signal)
+            .then((n) => this.succeed(n))
         : router.blockedCalls.send(peers, target.address, this.begin(), how).then((replies) => {
             replies.forEach((each, i) => this.take(each, 0, each.length, replies.length - 1 - i));
           });

@@ -55,21 +55,26 @@ type OrSignal<Last> = Last extends Word | readonly unknown[] | undefined
   ? Last
   : Last & CallOptions;
 
-/** These arguments with a signal: among their own options, or after them. */
-type Signalled<Args extends unknown[]> = number extends Args["length"]
-  ? Args | [...Args, CallOptions]
-  : { [At in keyof Args]: OrSignal<Args[At]> } | EndingInSignal<Args>;
+/**
+ * Any number of arguments, with or without `{ signal }` after them. The index signature keeps the
+ * option out of the rest parameter that TypeScript infers for a wrapper, which could not pass it on.
+ */
+export type Abortable<Args extends unknown[]> =
+  | Args
+  // biome-ignore lint/suspicious/noExplicitAny: only `any` absorbs the option's type.
+  | ([...Args, options: CallOptions] & { readonly [at: number]: any });
 
-/** A signal may follow each list of arguments that optional parameters allow. */
-type EndingInSignal<Args, Head extends unknown[] = []> = Head["length"] extends 8
-  ? never
-  :
-      | ([] extends Args ? [...Head, CallOptions] : never)
-      | (Args extends []
-          ? never
-          : Args extends [unknown?, ...infer Rest]
-            ? EndingInSignal<Rest, [...Head, Args[0]]>
-            : never);
+/**
+ * These arguments with a signal: among their own options, in place of an optional one, or after
+ * them. A union of lists would refuse a fake that has fewer parameters.
+ */
+type Signalled<Args extends unknown[]> = number extends Args["length"]
+  ? Abortable<Args>
+  : [...SignalledEach<Args>, options?: CallOptions];
+
+type SignalledEach<Args extends unknown[]> = {
+  [At in keyof Args]: OrSignal<Args[At]> | (undefined extends Args[At] ? CallOptions : never);
+};
 
 /** The overloads with a signal. They come first, since spies and wrappers take the last one. */
 type AbortableMethods = {

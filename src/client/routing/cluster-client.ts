@@ -2,7 +2,7 @@
 import { defineMethods } from "../../api/methods.ts";
 import { kindOf } from "../../api/options.ts";
 import { type CallOptions, takeSignal } from "../../api/signals.ts";
-import { checkWord, type Text } from "../../api/words.ts";
+import { fixedWord, type Text } from "../../api/words.ts";
 import { toBinary } from "../../base/bytes.ts";
 import { EMITTER_METHODS, type Emitter } from "../../env/observers.ts";
 import { settingsOf } from "./client-settings.ts";
@@ -106,8 +106,8 @@ export class ClusterClient extends ClientSession {
     if (typeof listener !== "function")
       throw new TypeError(`the listener is ${kindOf(listener)}: a function`);
     const names = ([channels].flat() as Text[]).map((name, i) => {
-      checkWord(name, i + 1);
-      return toBinary(typeof name === "object" ? name : String(name));
+      const word = fixedWord(name, i + 1);
+      return toBinary(typeof word === "object" ? word : String(word));
     });
     const hear = asBuffers ? (listener as BufferListener) : inText(listener as Listener);
     const sender = this.#sender;
@@ -179,10 +179,12 @@ export class ClusterClient extends ClientSession {
 
   /**
    * Like `close`, but first waits up to `timeoutMs` for earlier calls. Blocking commands are
-   * aborted, so no element is lost. Later calls reject.
+   * aborted, so no element is lost. Later calls reject. At the signal, it closes and rejects.
    */
-  async quit(): Promise<"OK"> {
-    await this.#sender.router.quit();
+  quit(options?: CallOptions): Promise<"OK">;
+  quit(): Promise<"OK">;
+  async quit(options?: CallOptions): Promise<"OK"> {
+    await this.#sender.router.quit(takeSignal("quit", [options]));
     return "OK";
   }
 

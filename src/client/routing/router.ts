@@ -17,6 +17,7 @@ import { ClientStatus } from "./client-status.ts";
 import { Directory, isDialable, slotOf } from "./directory.ts";
 import { LatePops } from "./late-pops.ts";
 import { Liveness } from "./liveness.ts";
+import { onAbort } from "./oversight.ts";
 import { PushLines } from "./push-lines.ts";
 import { DEMOTED, OUTDATED, PASSING, REDIRECT } from "./retry-rules.ts";
 import { SentScripts } from "./sent-scripts.ts";
@@ -288,13 +289,20 @@ export class Router implements BacklogHost {
   }
 
   /** Closes once the admitted calls have ended, or after `timeoutMs`. Aborts blocking commands. */
-  quit(): Promise<void> {
-    if (this.#quitting !== null) return this.#quitting;
+  quit(signal?: AbortSignal): Promise<void> {
+    const quitting = (this.#quitting ??= this.#drain());
+    if (signal === undefined) return quitting;
+    const stop = onAbort(signal, this.#drained);
+    if (signal.aborted) this.#drained();
+    return quitting.finally(stop).then(() => signal.throwIfAborted());
+  }
+
+  async #drain(): Promise<void> {
     const drained = new Promise<void>((resolve) => (this.#drained = resolve));
     if (this.#pending === 0) this.#drained();
     this.blockedCalls.end();
-    this.#quitting = within(this.timeoutMs, drained).then(() => this.close());
-    return this.#quitting;
+    await within(this.timeoutMs, drained);
+    this.close();
   }
 
   close(): void {

@@ -21,6 +21,7 @@ import type { Router } from "./router.ts";
 import type { SendHost, Sending } from "./sending.ts";
 import { Traits } from "./server-traits.ts";
 import { Spreader } from "./spreader.ts";
+import { readsFromEnd, withFixedIds } from "./stream-starts.ts";
 import { type OpenWatch, Watches } from "./watches.ts";
 
 const PLAINLY: Sending = { isWhole: false };
@@ -168,6 +169,8 @@ export class Sender implements SendHost {
     if (mayWriteKeys && key === undefined) this.#prefersReplica = false;
     const slot = key === undefined ? null : this.#slotOf(key);
     const awaits = how.isAtomic ? undefined : awaitedBy(first!, commands[0]!);
+    if (awaits === "data" && first!.name === "xread" && !how.hasFixedIds)
+      return this.#readStreams(commands[0]!, first!, reading, how);
     const errand: Errand = {
       requests: how.isAtomic ? [["MULTI"], ...commands, ["EXEC"]] : commands,
       slot: how.slot ?? slot,
@@ -192,6 +195,15 @@ export class Sender implements SendHost {
     if (keys === null || (how.watch === undefined && (how.isWhole === true || keys.length < 2)))
       return this.router.run(this.#tracked(errand), reading);
     return this.#checkAndRun(errand, reading, keys, how.watch);
+  }
+
+  #readStreams(words: Request, info: Info, reading: Reading, how: Sending): Promise<unknown> {
+    const keys = keysOf(info, words);
+    const send = (fixed: Request) => this.send([fixed], reading, { ...how, hasFixedIds: true });
+    if (!readsFromEnd(words, keys.length)) return send(words);
+    return this.router.admit(words, () =>
+      withFixedIds(this, words, keys, how.oversight).then(send),
+    );
   }
 
   #checkAndRun(

@@ -11,6 +11,8 @@ export type Sending = Pick<Errand, "answeredBy" | "hash" | "oversight" | "retryM
   readonly key?: Word | undefined;
   /** The caller has checked that the first key stands for all. */
   readonly isWhole?: boolean;
+  /** For an XREAD: `stream-starts.ts` has seen its IDs. */
+  readonly hasFixedIds?: boolean;
   readonly isAtomic?: boolean;
   readonly watch?: OpenWatch | undefined;
 };

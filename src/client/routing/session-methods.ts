@@ -20,13 +20,10 @@ import { withText } from "../../api/text.ts";
 import type { Many, Text, Value, Word } from "../../api/words.ts";
 import { fixedWord, fixedWords, isUint8Array, listOf, scriptWords } from "../../api/words.ts";
 import { Transaction } from "./client-transaction.ts";
-import type { ClientTransaction, ClientWatch, RemoteMethods } from "./client-types.ts";
+import type { Abortable, ClientTransaction, ClientWatch, RemoteMethods } from "./client-types.ts";
 import { rejection } from "./intake.ts";
 import type { Sender } from "./sender.ts";
 import type { OpenWatch } from "./watches.ts";
-
-/** These arguments, with or without `{ signal }` after them. */
-type Abortable<Args extends unknown[]> = Args | [...Args, options: CallOptions];
 
 /** Programs pass a Set too. A string or a Buffer is left for `scriptWords` to refuse. */
 function arrayOf(args: readonly Word[]): readonly Word[] {
@@ -132,7 +129,7 @@ export class ClientSession {
   #call(words: unknown[], reading: Reading, key?: Text): Promise<unknown> {
     try {
       const signal = takeSignal("call", words);
-      const fixedKey = isUint8Array(key) ? fixedWord(key, 0) : key;
+      const fixedKey = isUint8Array(key) || typeof key === "number" ? fixedWord(key, 0) : key;
       return this.#send(fixedWords(words as Word[]), signal, reading, fixedKey);
     } catch (error) {
       return Promise.reject(error);
@@ -208,6 +205,8 @@ export class ClientSession {
   }
 
   /** Asks one node. Resolves with "PONG". */
+  ping(options?: CallOptions): Promise<string>;
+  ping(): Promise<string>;
   ping(options?: CallOptions): Promise<string> {
     return this.#send(["PING"], takeSignal("ping", [options]), AS_TEXT) as Promise<string>;
   }

@@ -34,6 +34,7 @@ type Demand = { readonly address: string; readonly name: string; readonly wanted
 type Wait = {
   readonly startMs: number;
   readonly endMs: number;
+  readonly signal: AbortSignal | undefined;
   resolve(answer: Answer): void;
   reject(error: unknown): void;
 };
@@ -250,14 +251,15 @@ class Rounds {
     return isEnough;
   }
 
-  /** Answers the waits that are met, or whose time is up at `atMs`. */
+  /** Answers the waits that are met or aborted, or whose time is up at `atMs`. */
   #settle(batch: Batch, offsets: Offsets | null, atMs: number): void {
     const { offset } = batch;
     let counts = [...batch.lagging.values()].reduce(lowest, batch.confirmed);
     if (offset !== null)
       counts = lowest(counts, [offsets?.replicas.filter((each) => each >= offset).length ?? 0]);
     const isMet = batch.lagging.size === 0 && this.#isEnough(counts);
-    const isOver = (wait: Wait): boolean => isMet || wait.endMs - SKEW_MS <= atMs;
+    const isOver = (wait: Wait): boolean =>
+      isMet || wait.signal?.aborted || wait.endMs - SKEW_MS <= atMs;
     for (const wait of batch.waits) if (isOver(wait)) wait.resolve(answerOf(counts));
     batch.waits = batch.waits.filter((wait) => !isOver(wait));
     if (batch.waits.length === 0) this.#end(batch, () => {});
@@ -289,7 +291,7 @@ export class WriteWaits {
   }
 
   /** Earlier calls have been answered. The words end in the wanted counts and the timeout. */
-  async send(address: string, words: Request): Promise<Answer> {
+  async send(address: string, words: Request, signal?: AbortSignal): Promise<Answer> {
     const peers = this.#peers;
     const [name = "", ...texts] = words.map(lowerWord);
     const isValid =
@@ -312,9 +314,10 @@ export class WriteWaits {
         isAnyBlocked || witnesses.hasLost ? await this.#standIn(address, name, isAnyBlocked) : null;
       if (offset === "none") return await this.#unconfirmed(address, wanted, endMs);
       if (free.length === 0) free.push(await peers.withShared(address, async (shared) => shared));
-      return new Promise((resolve, reject) =>
-        this.#add({ address, name, wanted }, free, offset, { startMs, endMs, resolve, reject }),
-      );
+      const { promise, reject, resolve } = Promise.withResolvers<Answer>();
+      const wait = { startMs, endMs, signal, resolve, reject };
+      this.#add({ address, name, wanted }, free, offset, wait);
+      return promise;
     } finally {
       for (const witness of held) peers.unhold(witness);
     }

@@ -5,7 +5,7 @@
 
 import { StoreError } from "../../api/errors.ts";
 import type { Word } from "../../api/words.ts";
-import { checkWord } from "../../api/words.ts";
+import { fixedWord } from "../../api/words.ts";
 import { APPLICATION } from "../../commands/connection/client-names.ts";
 import type { Link } from "../../env/env.ts";
 import { holdProcess } from "../../env/system.ts";
@@ -30,9 +30,8 @@ const reader = new CallReader(scratch, (run) => run());
 
 /** Throws a TypeError for an invalid argument. */
 export function requestOf(words: readonly Word[]): Uint8Array {
-  words.forEach(checkWord);
   return requestBytes(
-    words.map((word) => (typeof word === "object" ? word : Buffer.from(`${word}`))),
+    words.map(fixedWord).map((word) => (typeof word === "object" ? word : Buffer.from(`${word}`))),
   );
 }
 
