@@ -10,11 +10,19 @@ import {
   openSocket,
   type TlsOptions,
 } from "../env/sockets/client-socket.ts";
+import { FAREWELL } from "../protocol/farewell.ts";
 import { type ServerReply, treeOf } from "./reply-reader.ts";
 import { bytesOf, itemsOf } from "./reply-values.ts";
 import { RequestOutput } from "./request-output.ts";
 
 export type Word = string | Uint8Array | number | bigint;
+
+/** The server has closed the connection, and has run no request that it has not answered. */
+export class Farewell extends Error {
+  constructor() {
+    super("Server closed the connection");
+  }
+}
 
 /** Requests that were sent together, in the queue of their connection. */
 export abstract class Waiting {
@@ -35,7 +43,7 @@ export abstract class Waiting {
 
   /** Takes a reply, after which `left` more follow. The next read overwrites its bytes. */
   abstract take(bytes: Buffer, start: number, end: number, left: number): void;
-  /** The connection has closed before the last reply. */
+  /** The connection has closed before the last reply. `isSent` is false if no byte has left. */
   abstract lose(reason: Error, isSent: boolean): void;
 }
 
@@ -229,6 +237,11 @@ export class Connection {
       each.patienceMs = Math.min(each.patienceMs, this.silentMs + ms);
   }
 
+  /** Whether no reply is due, and none has come for `ms`. */
+  isIdleFor(ms: number): boolean {
+    return this.first === null && realTime.nowMs() - this.heardMs >= ms;
+  }
+
   /** Resolves when all requests so far have got their replies, or have failed. */
   answered(): Promise<void> {
     const { last } = this;
@@ -346,6 +359,8 @@ export class Connection {
         const { bytes, end, start } = replies;
         const { first } = this;
         if (first === null || (bytes[start] === PUSH && !this.confirmsFirst(bytes, start))) {
+          if (end - start === FAREWELL.length && bytes.subarray(start, end).equals(FAREWELL))
+            throw new Farewell();
           this.onPush(bytes, start, end);
           continue;
         }

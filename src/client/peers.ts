@@ -475,6 +475,6 @@ export async function exchangeAs<Result>(
       requests.map((words) => connection.requestAs(build, words, patienceMs)),
     );
   } catch (error) {
-    throw new ConnectionError("LOST", `${address}: ${(error as Error).message}`);
+    throw new ConnectionError("LOST", `${address}: ${(error as Error).message}`, { cause: error });
   }
 }

@@ -3,7 +3,7 @@
 import { ElementReader, ERROR } from "../../base/element-reader.ts";
 import { later, realTime } from "../../env/real-time.ts";
 import { ConnectionError, closedError } from "../client-errors.ts";
-import type { Connection } from "../connection.ts";
+import { type Connection, Farewell } from "../connection.ts";
 import { exchangeAs, type Peers, type Request } from "../peers.ts";
 import { treeOf } from "../reply-reader.ts";
 import { type LatePops, pushOf } from "./late-pops.ts";
@@ -19,8 +19,23 @@ export type Blocking = {
 /** The pauses after each CLIENT UNBLOCK, in case the command has yet to arrive. */
 const UNBLOCK_PAUSES_MS = [10, 20, 40, 80, 160];
 
-function viewOf(bytes: Buffer, start: number, end: number): Buffer {
-  return bytes.subarray(start, end);
+/** Like `exchangeAs`, but rejects with "UNREACHABLE" if the command at `at` is known not to have run. */
+function exchangeBlocking(
+  connection: Connection,
+  address: string,
+  requests: readonly Request[],
+  at: number,
+  patienceMs: number,
+): Promise<Buffer[]> {
+  let answered = 0;
+  const viewOf = (bytes: Buffer, start: number, end: number): Buffer => {
+    answered++;
+    return bytes.subarray(start, end);
+  };
+  return exchangeAs(viewOf, connection, address, requests, patienceMs).catch((error: Error) => {
+    const hasNotRun = error.cause instanceof Farewell && answered <= at;
+    throw hasNotRun ? new ConnectionError("UNREACHABLE", error.message) : error;
+  });
 }
 
 export class BlockedCalls {
@@ -70,7 +85,7 @@ export class BlockedCalls {
       if (signal !== undefined) stopListening = onAbort(signal, abort);
       this.#aborts.add(abort);
       const sentAt = witnesses.now;
-      const answer = exchangeAs(viewOf, connection, address, requests, blockMs + this.#timeoutMs);
+      const answer = exchangeBlocking(connection, address, requests, at, blockMs + this.#timeoutMs);
       const replies = await new Promise<Buffer[]>((resolve, reject) => {
         answer.then(resolve, reject);
         if (pushOf(requests[at]!) === null) return;

@@ -22,7 +22,7 @@ import {
   provesWrite,
   type Timeout,
 } from "../command-info.ts";
-import { type Connection, ownCopy, Waiting, type Word } from "../connection.ts";
+import { type Connection, Farewell, ownCopy, Waiting, type Word } from "../connection.ts";
 import type { Peers, Request } from "../peers.ts";
 import { valueOf } from "../reply-values.ts";
 import type { Witnesses } from "../witnesses.ts";
@@ -400,10 +400,16 @@ export class Call extends Waiting implements Waiter, Part {
     this.place = place;
   }
 
-  lose({ message }: Error, isSent: boolean): void {
+  lose(reason: Error, isSent: boolean): void {
+    const isFarewell = reason instanceof Farewell;
+    // Only the request for a session's token has not run.
+    if (isFarewell && this.left <= this.trailing) {
+      this.answered();
+      return;
+    }
     this.endWrite(false);
-    const text = `${this.target.address}: ${message}`;
-    if (isSent) this.failed(new ConnectionError("LOST", text));
+    const text = `${this.target.address}: ${reason.message}`;
+    if (isSent && !isFarewell) this.failed(new ConnectionError("LOST", text));
     else if (this.router.peers.isClosed) this.failed(closedError());
     else this.failed(new ConnectionError("UNREACHABLE", text));
   }

@@ -86,9 +86,11 @@ export class ClusterClient extends ClientSession {
     return this;
   }
 
-  /** Whether the client has found its servers, and has lost its connection to no primary. */
+  /** Whether the client has found its servers, and no primary is lost or has long been silent. */
   get isReady(): boolean {
-    return this.#sender.router.status.isReady;
+    const { status } = this.#sender.router;
+    status.isAsked = true;
+    return status.isReady;
   }
 
   /** Returns a session, which reads from replicas but always sees its own writes. */

@@ -24,6 +24,7 @@ import {
   roleIn,
   SCOPE_QUESTIONS,
 } from "./node-report.ts";
+import { REFUSED_LOGIN } from "./retry-rules.ts";
 import type { Succession } from "./succession.ts";
 import { ANSWER_MS, type Survey } from "./survey.ts";
 
@@ -36,7 +37,6 @@ const REFRESH_GAP_MS = 100;
 const LOOK_GAP_MS = 900;
 /** A refresh takes this many incomplete answers as the truth. */
 const OPINIONS_MAX = 3;
-const REFUSED_LOGIN = /^(?:NOAUTH|WRONGPASS|NOPERM) |^ERR .*(?:AUTH|password)/;
 
 export function bytesOfWord(word: Word): Uint8Array {
   return typeof word === "object" ? word : Buffer.from(String(word));

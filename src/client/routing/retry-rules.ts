@@ -18,6 +18,7 @@ export const OUTDATED: RegExp =
 export const DEMOTED: RegExp = /^READONLY |^UNBLOCKED .*state changed/;
 /** Refusals that say nothing about the server's other slots and scopes. */
 export const OF_SLOT: RegExp = /^(?:TRYAGAIN|QUIESCED|MOVED|ASK) |^CLUSTERDOWN Hash slot/;
+export const REFUSED_LOGIN: RegExp = /^(?:NOAUTH|WRONGPASS|NOPERM) |^ERR .*(?:AUTH|password)/;
 export const REDIRECT: RegExp = /^(?:(MOVED|ASK) (\d+)|MISDIRECTED writer is) (\S*:\d+)$/;
 
 const OF_CLUSTER = [

@@ -3,6 +3,7 @@
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { later, realTime, repeat, within } from "../../env/real-time.ts";
 import { SLOTS } from "../../limits.ts";
+import { LIBRARY_NAME } from "../../protocol/farewell.ts";
 import { VERSION } from "../../version.ts";
 import { normalAddress } from "../addresses.ts";
 import { ConnectionError, closedError, isClientError } from "../client-errors.ts";
@@ -37,7 +38,7 @@ const PUBLISH_CHECK_MS = 2000;
 /** What each connection says about itself. A server may refuse it. */
 function introductionOf({ name }: ClientSettings): Request[] {
   const library = [
-    ["CLIENT", "SETINFO", "LIB-NAME", "zerohop"],
+    ["CLIENT", "SETINFO", "LIB-NAME", LIBRARY_NAME],
     ["CLIENT", "SETINFO", "LIB-VER", VERSION],
   ];
   return name === undefined ? library : [["CLIENT", "SETNAME", name], ...library];
@@ -62,6 +63,7 @@ export class Router implements BacklogHost {
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
   readonly #liveness: Liveness;
+  readonly #graceMs: number;
   readonly #stopWatching: () => void;
   /** By slot, with one more for a cluster's calls without keys; and by a scope's prefix. */
   readonly #lanes = new Map<number | string, Lane>();
@@ -78,6 +80,7 @@ export class Router implements BacklogHost {
 
   constructor(options: ClientSettings) {
     this.timeoutMs = options.timeoutMs;
+    this.#graceMs = Math.min(this.timeoutMs / 4, GRACE_MS_MAX);
     this.redirectsMax = options.retries;
     this.settings = options;
     this.startup = new Startup(this.timeoutMs);
@@ -90,7 +93,7 @@ export class Router implements BacklogHost {
     const directory = (this.directory = new Directory(
       new Peers(access, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS), introduction),
       options.seeds,
-      Math.min(this.timeoutMs / 4, GRACE_MS_MAX),
+      this.#graceMs,
     ));
     this.#liveness = new Liveness(new Peers(access, STALL_MS, introduction));
     directory.onChange = () => this.status.noteTopology(directory.topology());
@@ -116,7 +119,9 @@ export class Router implements BacklogHost {
 
   #watch(): void {
     const { directory } = this;
+    this.startup.retryLogin();
     if (this.startup.phase !== "done") return;
+    this.#noteSilence();
     for (const address of this.status.lostPrimaries()) this.dial(address, () => {});
     const { succession } = directory.deployment;
     if (succession?.hasStandbys || succession?.isLost) void directory.lookForReplicas();
@@ -124,6 +129,23 @@ export class Router implements BacklogHost {
     // Calls are waiting for a failover, so look for it twice as often.
     if (!directory.isLone && this.peers.stalled(STALL_MS).length > 0)
       later(STALL_MS / 4, () => void this.#dropReplaced());
+  }
+
+  /** A program that asks `isReady` may make no call that would find a primary silent. */
+  #noteSilence(): void {
+    const { peers, status } = this;
+    for (const address of status.primaries) {
+      const connection = peers.sharedIfOpen(address);
+      if (connection === null) {
+        if (status.isAsked && status.isUntried(address)) this.dial(address, () => {});
+      } else if (connection.silentMs >= this.#graceMs)
+        status.noteSilence(address, connection.heardMs);
+      else {
+        status.noteHeard(address, connection.heardMs);
+        if (status.isAsked && connection.isIdleFor(STALL_MS))
+          connection.request(["PING"], this.timeoutMs, true).catch(() => {});
+      }
+    }
   }
 
   connectionTo(address: string): Connection | null {

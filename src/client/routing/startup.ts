@@ -1,7 +1,7 @@
 /** Holds the calls that are made before the client knows its servers and their commands. */
 import { realTime } from "../../env/real-time.ts";
 import { ConnectionError, closedError, withCallers } from "../client-errors.ts";
-import { pauseMsAfter } from "./back-off.ts";
+import { LOGIN_GAP_MS, pauseMsAfter } from "./back-off.ts";
 import { backlogFullError, WAITING_MAX } from "./call-backlog.ts";
 import type { Oversight } from "./oversight.ts";
 import { OUTDATED } from "./retry-rules.ts";
@@ -12,6 +12,7 @@ export class Startup {
   phase: "idle" | "trying" | "done" | "closed" = "idle";
   readonly #timeoutMs: number;
   readonly #calls = new Set<Early>();
+  #refusedMs: number = Infinity;
   #attempt: () => Promise<void> = async () => {};
 
   constructor(timeoutMs: number) {
@@ -24,7 +25,11 @@ export class Startup {
     void this.#try();
   }
 
-  /** After a refused login, only a further call tries again: the server logs each refusal. */
+  /** After a refused login, a further call tries again at once, and this does so slowly. */
+  retryLogin(): void {
+    if (realTime.nowMs() - this.#refusedMs >= LOGIN_GAP_MS) void this.#try();
+  }
+
   async #try(): Promise<void> {
     if (this.phase !== "idle") return;
     this.phase = "trying";
@@ -34,6 +39,7 @@ export class Startup {
       const isUnreachable = error instanceof ConnectionError;
       if (!isUnreachable && !OUTDATED.test(error.message)) {
         this.phase = "idle";
+        this.#refusedMs = realTime.nowMs();
         this.#fail(error, Infinity);
         return;
       }

@@ -5,7 +5,7 @@
 
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { realTime } from "../../env/real-time.ts";
-import { closedError, ReplyError } from "../client-errors.ts";
+import { ConnectionError, closedError, ReplyError } from "../client-errors.ts";
 import type { CommandInfo } from "../command-info.ts";
 import type { Connection, Word } from "../connection.ts";
 import { BackOff } from "./back-off.ts";
@@ -69,6 +69,7 @@ class PinnedCall extends Call {
       router.redirect(errand, error, target) !== null ||
       router.mayRetry(errand.isRead, error, target);
     if (mayRetry && error instanceof ReplyError) this.succeed(error);
+    else if (error instanceof ConnectionError && error.code === "UNREACHABLE") this.succeed(null);
     else this.refuse(error);
   }
 }

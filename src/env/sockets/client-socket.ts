@@ -53,7 +53,22 @@ function dial({ family, host, port }: Endpoint, tls: TlsOptions | undefined): So
   return socket;
 }
 
+/**
+ * Node destroys a socket whose write finds it closed, and drops the server's last replies with it.
+ * The read that follows those replies ends the connection anyway.
+ */
+function readToTheEnd(socket: Socket): void {
+  const { _write: write, _writev: writeMany } = socket;
+  const ignoringClose = (done: (error?: Error | null) => void) => (error?: Error | null) => {
+    const code = (error as NodeJS.ErrnoException | undefined)?.code;
+    done(code === "EPIPE" || code === "ECONNRESET" ? null : error);
+  };
+  socket._write = (data, encoding, done) => write.call(socket, data, encoding, ignoringClose(done));
+  if (writeMany) socket._writev = (all, done) => writeMany.call(socket, all, ignoringClose(done));
+}
+
 function wrap(socket: Socket): ClientSocket {
+  if (isNode) readToTheEnd(socket);
   // Deno's TLS sockets ignore the encoding of a text that waits behind another write.
   const needsBytes = !isNode && "encrypted" in socket;
   return {

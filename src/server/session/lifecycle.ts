@@ -4,6 +4,7 @@ import type { Session } from "../../commands/core/session.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
 import type { Link } from "../../env/env.ts";
 import { statIndex } from "../../observe/counters.ts";
+import { FAREWELL, LIBRARY_NAME } from "../../protocol/farewell.ts";
 import type { ThreadContext } from "../context.ts";
 import type { SessionRow } from "./client-row.ts";
 import type { SessionInput } from "./input.ts";
@@ -22,7 +23,12 @@ export type EndingSession = Session & {
   readonly input: SessionInput;
   readonly output: SessionOutput;
   readonly shown: SessionRow;
-  readonly waits: { readonly reason: WaitsFor; leavePostponed(): void; leaveBlock(): void };
+  readonly waits: {
+    readonly reason: WaitsFor;
+    leavePostponed(): void;
+    leaveBlock(): void;
+    cancelUnrun(): boolean;
+  };
   readonly streamEvents: StreamEvents | null;
   readonly isRunning: boolean;
   readonly isMuted: boolean;
@@ -37,6 +43,15 @@ function advance(session: EndingSession, to: Phase): void {
   session.phase = to;
 }
 
+/** The server ends the session between two requests, or at one that waits. */
+function dismiss(session: EndingSession): void {
+  advance(session, "closing");
+  if (session.libName !== LIBRARY_NAME || session.proto !== 3) return;
+  if (!session.waits.cancelUnrun()) return;
+  if (session.isRunning) session.server.reply.raw(FAREWELL);
+  else session.output.sendLast(FAREWELL);
+}
+
 /** Ends the session if this was its last turn. */
 export function turnDone(session: EndingSession): void {
   if (session.phase === "linkGone") {
@@ -45,6 +60,7 @@ export function turnDone(session: EndingSession): void {
   }
   if (session.phase === "peerEnded" || session.phase === "leaving") {
     if (session.isBlocked) giveUp(session);
+    else if (!session.hasWork && session.phase === "leaving") dismiss(session);
     else if (!session.hasWork) advance(session, "closing");
   }
   if (session.phase === "closing") session.output.end();
@@ -55,7 +71,7 @@ export function turnDone(session: EndingSession): void {
 /** Abandons the requests that have not run yet. */
 export function giveUp(session: EndingSession): void {
   if (session.phase === "leaving") {
-    advance(session, "closing");
+    dismiss(session);
   } else if (session.phase === "peerEnded" && session.output.isHolding) {
     // Do not close yet: the client may still read the replies that wait for the journal.
     leaveWaits(session);
@@ -98,8 +114,10 @@ export function linkClosed(session: EndingSession): void {
  * drops them instead.
  */
 export function closeAfterRequests(session: EndingSession): void {
-  if (session.phase === "open" || session.phase === "peerEnded")
-    advance(session, session.isHeldUp ? "closing" : "leaving");
+  if (session.phase === "open" || session.phase === "peerEnded") {
+    if (session.isHeldUp) dismiss(session);
+    else advance(session, "leaving");
+  }
   if (!session.isRunning) turnDone(session);
 }
 

@@ -249,6 +249,12 @@ export class SessionOutput implements HeldTarget {
     if (awaited !== "nothing") this.awaited = awaited;
   }
 
+  /** Sends bytes that never change, after all output so far. */
+  sendLast(bytes: Uint8Array): void {
+    if (this.heldCount > 0) this.holdPush("nothing", bytes, 0, bytes.length);
+    else this.sendHeld(bytes, 0, bytes.length);
+  }
+
   /** Closes the link after all output. */
   end(): void {
     if (this.heldCount === 0) {

@@ -171,6 +171,14 @@ export class SessionWaits {
     return false;
   }
 
+  /** True if the request that waits, if any, has had no effect, and now never will. */
+  cancelUnrun(): boolean {
+    const { entry, session } = this;
+    if (!session.isBlocked) return true;
+    if (entry?.block.words === undefined || entry.isServed) return false;
+    return session.server.clients.cancelBlocked(session.row) >= 0;
+  }
+
   leaveBlock(): void {
     const { session } = this;
     if (!session.isBlocked) return;

@@ -1,0 +1,83 @@
+/** A server that stops on purpose tells the client which requests have not run. */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
+import { Redis } from "ioredis";
+import { ClusterClient } from "../../src/entries/client.ts";
+import { needsPosix } from "../support/environment.ts";
+import { freePort, removeFolder, temporaryFolder } from "../support/ports.ts";
+import { startZeroHop } from "../support/servers.ts";
+import { eventually } from "./load.ts";
+
+async function stage(t: TestContext, transport: "tcp" | "unix") {
+  const [dir, port] = [temporaryFolder(), await freePort()];
+  const path = join(dir, "s");
+  const config = { dir, port, threads: 2, appendonly: "yes" };
+  const start = () => startZeroHop(transport === "tcp" ? config : { ...config, unixsocket: path });
+  let server = await start();
+  const client = await ClusterClient.connect(transport === "tcp" ? { port } : { path });
+  t.after(() => {
+    client.close();
+    return server.stop().finally(() => removeFolder(dir));
+  });
+  const restart = async (): Promise<void> => {
+    await server.stop();
+    server = await start();
+  };
+  return { client, port, restart };
+}
+
+for (const transport of ["tcp", "unix"] as const)
+  test(
+    `a restart fails and repeats no write, over ${transport}`,
+    needsPosix("Unix sockets"),
+    async (t) => {
+      const { client, restart } = await stage(t, transport);
+      const session = client.session();
+      const ways: ((key: string) => Promise<unknown>)[] = [
+        (key) => client.incr(key),
+        (key) => session.incr(key),
+        (key) => client.runScript("return redis.call('INCR', KEYS[1])", [key]),
+        async (key) => (await client.multi().incr(key).get(key).exec())[0],
+        async (key) => {
+          for (;;) {
+            const results = await (await client.watch(key)).multi().incr(key).exec();
+            if (results !== null) return results[0];
+          }
+        },
+      ];
+      let isOver = false;
+      const counting = [...ways, ...ways].map(async (incr, i) => {
+        for (let count = 1; !isOver; count++, await setImmediate())
+          assert.equal(await incr(`n${i}`), count);
+      });
+      const restarts = async (): Promise<void> => {
+        for (let round = 0; round < 2; round++) {
+          const before = Number(await client.get("n0"));
+          await eventually(async () => Number(await client.get("n0")) > before + 20);
+          await restart();
+        }
+      };
+      const restarting = restarts().finally(() => (isOver = true));
+      await Promise.allSettled([restarting, ...counting]);
+      await Promise.all([restarting, ...counting]);
+    },
+  );
+
+test("a pop waits on through a restart, and other clients are told nothing", async (t) => {
+  const { client, port, restart } = await stage(t, "tcp");
+  const other = new Redis({ port, retryStrategy: () => null });
+  t.after(() => other.disconnect());
+  await other.ping();
+  const received: Buffer[] = [];
+  other.stream.on("data", (chunk: Buffer) => received.push(chunk));
+  const refused = assert.rejects(other.blpop("none", 0), /closed/);
+  const moved = client.blmove("jobs", "taken", "LEFT", "LEFT");
+  await eventually(async () => /blocked_clients:2/.test(String(await client.callAny("INFO"))));
+  await restart();
+  await client.rpush("jobs", "a", "b");
+  assert.deepEqual([await moved, await client.lrange("taken", 0, -1)], ["a", ["a"]]);
+  await refused;
+  assert.deepEqual(received, []);
+});
