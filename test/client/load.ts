@@ -50,6 +50,11 @@ export function figureOf({ store }: TestServer, label: string): number {
 
 /** Resolves when the replica has synced. */
 export async function follow(replica: TestServer, primary: TestServer): Promise<void> {
-  await replica.store!.callAsync("REPLICAOF", primary.host, primary.port);
+  // It may be loading an earlier copy.
+  const isTaken = (error: Error): boolean =>
+    !error.message.startsWith("LOADING") && assert.fail(error);
+  await eventually(() =>
+    replica.store!.callAsync("REPLICAOF", primary.host, primary.port).then(() => true, isTaken),
+  );
   await eventually(() => /link_status:up/.test(String(replica.store!.call("INFO", "replication"))));
 }

@@ -1,5 +1,6 @@
 /** A server that stops on purpose tells the client which requests have not run. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate } from "node:timers/promises";
@@ -21,8 +22,8 @@ async function stage(t: TestContext, transport: "tcp" | "unix") {
     client.close();
     return server.stop().finally(() => removeFolder(dir));
   });
-  const restart = async (): Promise<void> => {
-    await server.stop();
+  const restart = async (hasStopped = false): Promise<void> => {
+    await (hasStopped ? server.end(undefined) : server.stop());
     server = await start();
   };
   return { client, port, restart };
@@ -64,6 +65,19 @@ for (const transport of ["tcp", "unix"] as const)
       await Promise.all([restarting, ...counting]);
     },
   );
+
+test(
+  "a write waits if the server has left while the program was busy",
+  needsPosix("Unix sockets"),
+  async (t) => {
+    const { client, port, restart } = await stage(t, "unix");
+    await client.incr("n");
+    const stop = `net.connect(${port}, "127.0.0.1").on("error", () => {}).resume().write("SHUTDOWN\\r\\n")`;
+    execFileSync(process.execPath, ["-e", stop]);
+    const [count] = await Promise.all([client.incr("n"), restart(true)]);
+    assert.equal(count, 2);
+  },
+);
 
 test("a pop waits on through a restart, and other clients are told nothing", async (t) => {
   const { client, port, restart } = await stage(t, "tcp");

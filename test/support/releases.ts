@@ -51,9 +51,13 @@ export function releasedText(page: string): string {
   return git("show", `${LAST_REVISION}:${page}`);
 }
 
-/** Builds the last release, and hands `use` its `dist/main.js`. */
 export function withLastRelease<T>(use: (entry: string) => Promise<T>): Promise<T> {
-  return withBase(repositoryRoot, LAST_REVISION, (base) =>
+  return withRelease(LAST_RELEASE, use);
+}
+
+/** Builds a release, and hands `use` its `dist/main.js`. */
+export function withRelease<T>(version: string, use: (entry: string) => Promise<T>): Promise<T> {
+  return withBase(repositoryRoot, revisionOf(version), (base) =>
     base.kind === "none" ? assert.fail(base.reason) : use(base.entry),
   );
 }

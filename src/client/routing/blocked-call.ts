@@ -19,7 +19,7 @@ export type Blocking = {
 /** The pauses after each CLIENT UNBLOCK, in case the command has yet to arrive. */
 const UNBLOCK_PAUSES_MS = [10, 20, 40, 80, 160];
 
-/** Like `exchangeAs`, but rejects with "UNREACHABLE" if the command at `at` is known not to have run. */
+/** Like `exchangeAs`, but rejects with "UNREACHABLE" if the command at `at` has not run. */
 function exchangeBlocking(
   connection: Connection,
   address: string,

@@ -51,7 +51,7 @@ export class Pause {
   }
 }
 
-/** Where a call waits. If `isWide`, it holds up the calls of its server, and not only of its lane. */
+/** Where a call waits. If `isWide`, it holds up its whole server, and not only its lane. */
 type Place = { readonly address: string; readonly isWide: boolean };
 
 export class Lane {
@@ -190,7 +190,10 @@ export class Backlog {
   /** A call that got its connection here has got its reply, or has failed. */
   land(call: Waiter): void {
     const { lane, pause } = call;
-    if (--lane.inFlight === 0 && lane.awaitsLanding) this.#scanSoon();
+    if (--lane.inFlight === 0 && lane.awaitsLanding) {
+      lane.awaitsLanding = false;
+      this.#scanSoon();
+    }
     if (pause === null) return;
     call.pause = null;
     this.#trials.delete(call);
@@ -390,7 +393,6 @@ export class Backlog {
     for (const lane of this.#lanes) {
       lane.holds = null;
       lane.place = null;
-      lane.awaitsLanding = false;
     }
     this.#lanes.clear();
   }

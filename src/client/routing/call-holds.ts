@@ -12,7 +12,7 @@ export type Ordered = {
   readonly keys: readonly string[] | null;
 };
 
-/** Waiting reads, or waiting writes. Their keys are found only when a call of the other kind asks. */
+/** Waiting reads, or waiting writes. Their keys are found when a call of the other kind asks. */
 class Claims {
   /** The numbers of the earliest call: of all, of those on any key, and of those on each key. */
   first: number = Infinity;

@@ -57,7 +57,7 @@ type OrSignal<Last> = Last extends Word | readonly unknown[] | undefined
 
 /**
  * Any number of arguments, with or without `{ signal }` after them. The index signature keeps the
- * option out of the rest parameter that TypeScript infers for a wrapper, which could not pass it on.
+ * option out of the rest parameter that TypeScript infers for a wrapper, which could not use it.
  */
 export type Abortable<Args extends unknown[]> =
   | Args

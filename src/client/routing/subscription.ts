@@ -191,7 +191,7 @@ export class Subscription implements Subscriber {
     return [sound ?? directory.informant];
   }
 
-  /** Leaves the nodes that are no longer wanted, and notes the channels that others lack. */
+  /** Leaves the nodes that are not wanted, and notes the channels that others lack. */
   #plan(): Plan {
     const plan: Plan = new Map();
     for (const channel of this.#channels)

@@ -19,7 +19,7 @@ export const ANSWER_MS = 250;
 /** A node counts as silent after this time, plus three times that of its quickest answer. */
 const SILENT_MS = 750;
 
-/** Questions that outlast their survey: a silent node delays none, and a slow one's answer counts. */
+/** Questions that outlast their survey: a silent node delays none, and a late answer counts. */
 export class OpenQuestions {
   readonly #open = new Map<string, { readonly sinceMs: number; readonly done: Promise<void> }>();
   /** Null for a question that has failed. */
