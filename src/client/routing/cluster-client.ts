@@ -181,11 +181,10 @@ export class ClusterClient extends ClientSession {
 
   /**
    * Like `close`, but first waits up to `timeoutMs` for earlier calls. Blocking commands are
-   * aborted, so no element is lost. Later calls reject. At the signal, it closes and rejects.
+   * aborted, so no element is lost. Later calls reject. It takes `{ signal }`, at which it closes
+   * and rejects, and ignores any other argument.
    */
-  quit(options?: CallOptions): Promise<"OK">;
-  quit(): Promise<"OK">;
-  async quit(options?: CallOptions): Promise<"OK"> {
+  async quit(options?: unknown): Promise<"OK"> {
     await this.#sender.router.quit(takeSignal("quit", [options]));
     return "OK";
   }

@@ -25,6 +25,9 @@ import { rejection } from "./intake.ts";
 import type { Sender } from "./sender.ts";
 import type { OpenWatch } from "./watches.ts";
 
+/** As a callback of `map`, a method gets an index in the place of its options. */
+type OptionsOrIndex = CallOptions | number;
+
 /** Programs pass a Set too. A string or a Buffer is left for `scriptWords` to refuse. */
 function arrayOf(args: readonly Word[]): readonly Word[] {
   if (Array.isArray(args)) return args;
@@ -166,7 +169,7 @@ export class ClientSession {
     source: string,
     keys?: readonly Text[],
     args?: readonly Word[],
-    options?: CallOptions,
+    options?: OptionsOrIndex,
   ): Promise<unknown>;
   runScript(...given: unknown[]): Promise<unknown> {
     try {
@@ -204,10 +207,8 @@ export class ClientSession {
     };
   }
 
-  /** Asks one node. Resolves with "PONG". */
-  ping(options?: CallOptions): Promise<string>;
-  ping(): Promise<string>;
-  ping(options?: CallOptions): Promise<string> {
+  /** Asks one node. Resolves with "PONG". It takes `{ signal }`, and ignores any other argument. */
+  ping(options?: unknown): Promise<string> {
     return this.#send(["PING"], takeSignal("ping", [options]), AS_TEXT) as Promise<string>;
   }
 
@@ -227,12 +228,12 @@ export class ClientSession {
     }
   }
 
-  publish(channel: Text, message: Value, options?: CallOptions): Promise<number>;
+  publish(channel: Text, message: Value, options?: OptionsOrIndex): Promise<number>;
   publish(...given: unknown[]): Promise<unknown> {
     return this.#publish("publish", given);
   }
 
-  spublish(channel: Text, message: Value, options?: CallOptions): Promise<number>;
+  spublish(channel: Text, message: Value, options?: OptionsOrIndex): Promise<number>;
   spublish(...given: unknown[]): Promise<unknown> {
     return this.#publish("spublish", given);
   }
