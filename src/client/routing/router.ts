@@ -3,6 +3,7 @@
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { later, realTime, repeat, within } from "../../env/real-time.ts";
 import { SLOTS } from "../../limits.ts";
+import { LIBRARY_NAME } from "../../protocol/farewell.ts";
 import { VERSION } from "../../version.ts";
 import { normalAddress } from "../addresses.ts";
 import { ConnectionError, closedError, isClientError } from "../client-errors.ts";
@@ -17,6 +18,7 @@ import { ClientStatus } from "./client-status.ts";
 import { Directory, isDialable, slotOf } from "./directory.ts";
 import { LatePops } from "./late-pops.ts";
 import { Liveness } from "./liveness.ts";
+import { onAbort } from "./oversight.ts";
 import { PushLines } from "./push-lines.ts";
 import { DEMOTED, OUTDATED, PASSING, REDIRECT } from "./retry-rules.ts";
 import { SentScripts } from "./sent-scripts.ts";
@@ -36,7 +38,7 @@ const PUBLISH_CHECK_MS = 2000;
 /** What each connection says about itself. A server may refuse it. */
 function introductionOf({ name }: ClientSettings): Request[] {
   const library = [
-    ["CLIENT", "SETINFO", "LIB-NAME", "zerohop"],
+    ["CLIENT", "SETINFO", "LIB-NAME", LIBRARY_NAME],
     ["CLIENT", "SETINFO", "LIB-VER", VERSION],
   ];
   return name === undefined ? library : [["CLIENT", "SETNAME", name], ...library];
@@ -61,6 +63,7 @@ export class Router implements BacklogHost {
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
   readonly #liveness: Liveness;
+  readonly #graceMs: number;
   readonly #stopWatching: () => void;
   /** By slot, with one more for a cluster's calls without keys; and by a scope's prefix. */
   readonly #lanes = new Map<number | string, Lane>();
@@ -77,6 +80,7 @@ export class Router implements BacklogHost {
 
   constructor(options: ClientSettings) {
     this.timeoutMs = options.timeoutMs;
+    this.#graceMs = Math.min(this.timeoutMs / 4, GRACE_MS_MAX);
     this.redirectsMax = options.retries;
     this.settings = options;
     this.startup = new Startup(this.timeoutMs);
@@ -89,10 +93,15 @@ export class Router implements BacklogHost {
     const directory = (this.directory = new Directory(
       new Peers(access, Math.min(this.timeoutMs, REFRESH_PATIENCE_MS), introduction),
       options.seeds,
-      Math.min(this.timeoutMs / 4, GRACE_MS_MAX),
+      this.#graceMs,
     ));
     this.#liveness = new Liveness(new Peers(access, STALL_MS, introduction));
     directory.onChange = () => this.status.noteTopology(directory.topology());
+    directory.onReplaced = (address) => this.peers.drop(address);
+    // The sooner the replicas are asked, the likelier they are seen before a promotion.
+    this.status.onDisconnect = () => {
+      if (directory.deployment.succession?.hasStandbys) void directory.refresh();
+    };
     this.peers.observer = this.status;
     for (const peers of [this.peers, this.#readers])
       peers.verify = (address, ask) => directory.deployment.verify(address, ask);
@@ -110,14 +119,33 @@ export class Router implements BacklogHost {
 
   #watch(): void {
     const { directory } = this;
+    this.startup.retryLogin();
     if (this.startup.phase !== "done") return;
+    this.#noteSilence();
     for (const address of this.status.lostPrimaries()) this.dial(address, () => {});
-    if (directory.deployment.hasStandbys) void directory.lookForReplicas();
-    directory.lookForReturns();
+    const { succession } = directory.deployment;
+    if (succession?.hasStandbys || succession?.isLost) void directory.lookForReplicas();
     void this.#dropReplaced();
     // Calls are waiting for a failover, so look for it twice as often.
     if (!directory.isLone && this.peers.stalled(STALL_MS).length > 0)
       later(STALL_MS / 4, () => void this.#dropReplaced());
+  }
+
+  /** A program that asks `isReady` may make no call that would find a primary silent. */
+  #noteSilence(): void {
+    const { peers, status } = this;
+    for (const address of status.primaries) {
+      const connection = peers.sharedIfOpen(address);
+      if (connection === null) {
+        if (status.isAsked && status.isUntried(address)) this.dial(address, () => {});
+      } else if (connection.silentMs >= this.#graceMs)
+        status.noteSilence(address, connection.heardMs);
+      else {
+        status.noteHeard(address, connection.heardMs);
+        if (status.isAsked && connection.isIdleFor(STALL_MS))
+          connection.request(["PING"], this.timeoutMs, true).catch(() => {});
+      }
+    }
   }
 
   connectionTo(address: string): Connection | null {
@@ -228,15 +256,11 @@ export class Router implements BacklogHost {
   }
 
   explained(error: Error, { address }: Target): Error {
-    const { informant } = this.directory;
-    if (
-      !(error instanceof ConnectionError) ||
-      error.code !== "UNREACHABLE" ||
-      informant === address
-    )
-      return error;
+    if (!(error instanceof ConnectionError) || error.code !== "UNREACHABLE") return error;
+    const { informant, refusals } = this.directory;
     const hint = `${informant} announces this address. If the node has another one from here, set addressMap.`;
-    return new ConnectionError(error.code, `${error.message}. ${hint}`);
+    const parts = [error.message, ...refusals, ...(informant === address ? [] : [hint])];
+    return new ConnectionError(error.code, [...new Set(parts)].join(". "));
   }
 
   #checkMapFor({ requests, slot }: Errand): void {
@@ -287,13 +311,20 @@ export class Router implements BacklogHost {
   }
 
   /** Closes once the admitted calls have ended, or after `timeoutMs`. Aborts blocking commands. */
-  quit(): Promise<void> {
-    if (this.#quitting !== null) return this.#quitting;
+  quit(signal?: AbortSignal): Promise<void> {
+    const quitting = (this.#quitting ??= this.#drain());
+    if (signal === undefined) return quitting;
+    const stop = onAbort(signal, this.#drained);
+    if (signal.aborted) this.#drained();
+    return quitting.finally(stop).then(() => signal.throwIfAborted());
+  }
+
+  async #drain(): Promise<void> {
     const drained = new Promise<void>((resolve) => (this.#drained = resolve));
     if (this.#pending === 0) this.#drained();
     this.blockedCalls.end();
-    this.#quitting = within(this.timeoutMs, drained).then(() => this.close());
-    return this.#quitting;
+    await within(this.timeoutMs, drained);
+    this.close();
   }
 
   close(): void {

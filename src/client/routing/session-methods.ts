@@ -20,13 +20,13 @@ import { withText } from "../../api/text.ts";
 import type { Many, Text, Value, Word } from "../../api/words.ts";
 import { fixedWord, fixedWords, isUint8Array, listOf, scriptWords } from "../../api/words.ts";
 import { Transaction } from "./client-transaction.ts";
-import type { ClientTransaction, ClientWatch, RemoteMethods } from "./client-types.ts";
+import type { Abortable, ClientTransaction, ClientWatch, RemoteMethods } from "./client-types.ts";
 import { rejection } from "./intake.ts";
 import type { Sender } from "./sender.ts";
 import type { OpenWatch } from "./watches.ts";
 
-/** These arguments, with or without `{ signal }` after them. */
-type Abortable<Args extends unknown[]> = Args | [...Args, options: CallOptions];
+/** As a callback of `map`, a method gets an index in the place of its options. */
+type OptionsOrIndex = CallOptions | number;
 
 /** Programs pass a Set too. A string or a Buffer is left for `scriptWords` to refuse. */
 function arrayOf(args: readonly Word[]): readonly Word[] {
@@ -132,7 +132,7 @@ export class ClientSession {
   #call(words: unknown[], reading: Reading, key?: Text): Promise<unknown> {
     try {
       const signal = takeSignal("call", words);
-      const fixedKey = isUint8Array(key) ? fixedWord(key, 0) : key;
+      const fixedKey = isUint8Array(key) || typeof key === "number" ? fixedWord(key, 0) : key;
       return this.#send(fixedWords(words as Word[]), signal, reading, fixedKey);
     } catch (error) {
       return Promise.reject(error);
@@ -169,7 +169,7 @@ export class ClientSession {
     source: string,
     keys?: readonly Text[],
     args?: readonly Word[],
-    options?: CallOptions,
+    options?: OptionsOrIndex,
   ): Promise<unknown>;
   runScript(...given: unknown[]): Promise<unknown> {
     try {
@@ -207,8 +207,8 @@ export class ClientSession {
     };
   }
 
-  /** Asks one node. Resolves with "PONG". */
-  ping(options?: CallOptions): Promise<string> {
+  /** Asks one node. Resolves with "PONG". It takes `{ signal }`, and ignores any other argument. */
+  ping(options?: unknown): Promise<string> {
     return this.#send(["PING"], takeSignal("ping", [options]), AS_TEXT) as Promise<string>;
   }
 
@@ -228,12 +228,12 @@ export class ClientSession {
     }
   }
 
-  publish(channel: Text, message: Value, options?: CallOptions): Promise<number>;
+  publish(channel: Text, message: Value, options?: OptionsOrIndex): Promise<number>;
   publish(...given: unknown[]): Promise<unknown> {
     return this.#publish("publish", given);
   }
 
-  spublish(channel: Text, message: Value, options?: CallOptions): Promise<number>;
+  spublish(channel: Text, message: Value, options?: OptionsOrIndex): Promise<number>;
   spublish(...given: unknown[]): Promise<unknown> {
     return this.#publish("spublish", given);
   }

@@ -5,10 +5,12 @@
 
 import { AS_TEXT, type Reading } from "../../api/reply-decoder.ts";
 import { realTime } from "../../env/real-time.ts";
-import { closedError, ReplyError } from "../client-errors.ts";
+import { ConnectionError, closedError, ReplyError } from "../client-errors.ts";
+import type { CommandInfo } from "../command-info.ts";
 import type { Connection, Word } from "../connection.ts";
 import { BackOff } from "./back-off.ts";
 import { Call, type Errand, type Target } from "./call.ts";
+import { slotOf } from "./directory.ts";
 import type { Oversight } from "./oversight.ts";
 import type { Router } from "./router.ts";
 
@@ -67,6 +69,7 @@ class PinnedCall extends Call {
       router.redirect(errand, error, target) !== null ||
       router.mayRetry(errand.isRead, error, target);
     if (mayRetry && error instanceof ReplyError) this.succeed(error);
+    else if (error instanceof ConnectionError && error.code === "UNREACHABLE") this.succeed(null);
     else this.refuse(error);
   }
 }
@@ -96,14 +99,16 @@ export class Watches {
 
   async begin(
     keys: readonly Word[],
-    slots: readonly number[],
+    commands: CommandInfo,
     oversight: Oversight | undefined,
   ): Promise<OpenWatch> {
+    const slots = keys.map(slotOf);
     const errand: Errand = {
       requests: [["WATCH", ...keys]],
       slot: slots[0]!,
       key: keys[0],
       isRead: true,
+      commands,
       awaits: "turn",
       oversight,
     };
