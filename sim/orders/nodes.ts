@@ -208,7 +208,10 @@ export class Nodes {
       countKeys: (_slot, counted) => later(() => counted(Number(this.#hasKey))),
       // A key that is only in a file counts as lost.
       setKeysAside: (_slots, then) => later(then),
-      drop: (slots) => (this.#process.isDropping ||= slots.includes(SLOT)),
+      drop: (slots) => {
+        this.#process.isDropping ||= slots.includes(SLOT);
+        this.#process.state.view.noteOutdated(slots);
+      },
     };
     return Object.freeze(host);
   }
@@ -219,7 +222,9 @@ export class Nodes {
     while (this.#soon.length > 0) this.#soon.shift()!();
     const { moveNotices, view } = process.state;
     const { myself, slots, unheardEpochMs } = view;
-    // As in `ClusterMember`, keys go once the replicas know.
+    // As in `ClusterMember`, keys go once the replicas know, unless the slot is back.
+    const isBack = myself.isReplica || myself.hasSlot(SLOT) || slots.importing.has(SLOT);
+    if (isBack) view.outdated.delete([SLOT]);
     if (process.isDropping && !moveNotices.isAwaited) {
       this.#outcome.dropsKey = myself.isPrimary && !myself.hasSlot(SLOT);
       process.isDropping = false;

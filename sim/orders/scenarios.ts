@@ -18,7 +18,7 @@ export const SMALL: Readonly<Record<string, Scenario>> = {
     actors: [CLAIM, EPOCH, ["T BUMPEPOCH"]],
   },
   "a source that is told first": { nodes: "SDT", actors: [END.toReversed(), EPOCH, ["D ping S"]] },
-  "a move back": { nodes: "SDT", actors: [[...END, ...BACK], EPOCH, ["D ping S"]] },
+  "a move back": { nodes: "SDT", actors: [[...END, ...BACK], EPOCH] },
   "a restart of the source": { nodes: "SDT", prompt: "T", actors: [END, EPOCH, ["S restart"]] },
   "a restart of the destination": {
     nodes: "SDT",
@@ -33,7 +33,11 @@ export const SMALL: Readonly<Record<string, Scenario>> = {
     ],
   },
   "a failover of the source": { nodes: "SDTs", prompt: "TD", actors: [END, ["s FAILOVER"]] },
-  "a failover of the destination": { nodes: "SDTd", prompt: "TS", actors: [END, ["d FAILOVER"]] },
+  "a failover of the destination": { nodes: "SDTd", prompt: "TS", actors: [CLAIM, ["d FAILOVER"]] },
+  "a move back, and a failover of its destination": {
+    ...{ nodes: "SDTs", prompt: "TSD" },
+    actors: [[...END, ...BACK], ["s FAILOVER"]],
+  },
   "the election of a skipped replica": {
     ...{ nodes: "SDTUVs", prompt: "SDTUV", failed: "s", slow: ["DT", "DU", "DV", "Ds", "Ss"] },
     actors: [[...CLAIM, "s return", "s FAILOVER"]],
@@ -41,6 +45,7 @@ export const SMALL: Readonly<Record<string, Scenario>> = {
 };
 
 export const LARGE: Readonly<Record<string, Scenario>> = {
+  "a move back, and a ping": { nodes: "SDT", actors: [[...END, ...BACK], EPOCH, ["D ping S"]] },
   "restarts of both ends": {
     nodes: "SDT",
     prompt: "T",
@@ -52,7 +57,7 @@ export const LARGE: Readonly<Record<string, Scenario>> = {
     actors: [[...END, ...BACK], EPOCH, ["S restart"]],
   },
   "a failover of the source": { nodes: "SDTs", prompt: "T", actors: [END, ["s FAILOVER"]] },
-  "a failover of the destination": { nodes: "SDTd", prompt: "T", actors: [END, ["d FAILOVER"]] },
+  "a failover of the destination": { nodes: "SDTd", prompt: "T", actors: [CLAIM, ["d FAILOVER"]] },
   "a failover of the source, and an epoch": {
     nodes: "SDTs",
     prompt: "TD",
@@ -65,21 +70,21 @@ export const LARGE: Readonly<Record<string, Scenario>> = {
   },
   "a failover of both": {
     nodes: "SDTsd",
-    prompt: "TSD",
+    prompt: "TSDd",
     actors: [CLAIM, ["s FAILOVER", "d FAILOVER"]],
   },
-  "a move back with a failover": {
+  "a move back, and a failover of its source": {
     nodes: "SDTd",
-    prompt: "TS",
+    prompt: "TSD",
     actors: [[...END, ...BACK], ["d FAILOVER"]],
   },
   "the election of a restarted replica": {
     nodes: "SDTs",
-    prompt: "TD",
+    prompt: "TSD",
     actors: [CLAIM, ["s restart", "s FAILOVER"]],
   },
   "a skipped replica of the source that returns at any time": {
-    ...{ nodes: "SDTs", prompt: "TD", failed: "s" },
+    ...{ nodes: "SDTs", prompt: "TDs", failed: "s" },
     actors: [CLAIM, ["s return", "s FAILOVER"]],
   },
   "a skipped replica of the destination that returns at any time": {

@@ -226,8 +226,7 @@ test("a primary that gives its last slot away keeps the keys that it is importin
   assert.equal(fresh.ask("GET", second), "kept");
 });
 
-test("a successor takes a slot that its primary has claimed unheard", (t) => {
-  expectMark(t, "a successor takes the slot that its primary claimed unheard");
+test("a successor asks the source for a slot that its primary has claimed unheard", () => {
   const { cutOff, destination, heir, rest, stage } = moving();
   const heal = cutOff([destination]);
   override(destination, KEY);

@@ -76,7 +76,6 @@ export class Claims {
       if (deposed.slotCount === 0) mark("an outbid winner is told at once");
       this.#busSender.correct(deposed, sender);
     }
-    this.#inheritImports(sender);
     this.#leaveChain();
     this.#resolveCollision(sender, header);
   }
@@ -107,28 +106,7 @@ export class Claims {
     view.changed();
     this.#apply(node, body.slots, isNewer);
     this.#retirePredecessors(node);
-    this.#inheritImports(node);
     this.#leaveChain();
-  }
-
-  /** Whether `node` was replaced by this one, which has gone on with its import of the slot. */
-  #importsFor(node: ClusterNode, slot: number): boolean {
-    const { myself, slots } = this.#view;
-    const source = slots.importing.get(slot);
-    const isSibling = ({ shardId }: ClusterNode): boolean => shardId === myself.shardId;
-    return source !== undefined && myself.isVoter && isSibling(node) && !isSibling(source);
-  }
-
-  /** Takes the slots whose import `node` ended unheard, since the later writes are here. */
-  #inheritImports(node: ClusterNode): void {
-    const { slots } = this.#view;
-    const ended = [...slots.importing.keys()].filter(
-      (slot) => node.hasSlot(slot) && !slots.isFree(slot) && this.#importsFor(node, slot),
-    );
-    if (ended.length === 0 || this.#role.obstacleToClaim(true) !== null) return;
-    mark("a successor takes the slot that its primary claimed unheard");
-    for (const slot of ended) this.#view.setOwner(slot, this.#view.myself, "failover");
-    this.#role.claim(true);
   }
 
   /** A replaced primary that claims nothing leaves its released slots to its successor. */
@@ -152,7 +130,6 @@ export class Claims {
     const { myself, slots } = this.#view;
     const mine = myself.speaksFor;
     const gained = slotsBeyond(claimed, node.slots);
-    if (gained.some((slot) => this.#importsFor(node, slot))) return true;
     if (node !== myself.primary)
       return mine.configEpoch < node.configEpoch && gained.some((slot) => mine.hasSlot(slot));
     const wins = (slot: number): boolean =>

@@ -100,7 +100,7 @@ export class Pings {
       // Gossip is not enough for a voter, which must answer directly: see `Health`.
       const lastMs = node.isVoter ? sleeps.backdate(node.confirmedMs) : node.pongMs;
       const isDue = nowMs - lastMs > (settings.pingIntervalMs || halfMs);
-      if (isDue) this.#busSender.ping(outbound, "ping");
+      if (isDue || node.contests) this.#busSender.ping(outbound, "ping");
     } else if (
       nowMs - outbound.sinceMs > settings.nodeTimeoutMs &&
       nowMs - Math.max(pingSentMs, node.heardMs) > halfMs

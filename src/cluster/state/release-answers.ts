@@ -76,8 +76,11 @@ export class ReleaseAnswers {
     if (slots.importing.has(slot)) return "it is importing the slot";
     if (stage === "has keys") return "it still has keys in the slot";
     if (stage === "unsaved") return "it cannot save nodes.conf";
-    if (owner === null || owner.shardId === asker.shardId) return null;
-    if (owner !== myself) return `node ${owner.id} owns the slot`;
+    if (owner === null) return null;
+    if (owner !== myself)
+      return owner.shardId === asker.shardId ? null : `node ${owner.id} owns the slot`;
+    const replaced = this.#view.replacement(asker);
+    if (replaced !== null) return replaced;
     const isGiving = slots.migrating.get(slot)?.shardId === asker.shardId;
     return isGiving ? null : "it owns the slot, and is not migrating it here";
   }

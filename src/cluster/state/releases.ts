@@ -31,9 +31,9 @@ const MESSAGE = /^slot-(question|answer) (\d+) (\d+) ?(.*)$/;
 
 /**
  * What an operator's command waits for. "answer": the destination has heard this node, and has
- * claimed the slot if it was about to.
+ * claimed the slot if it was about to. "notice": the replicas know that the slot is open.
  */
-export type Goal = "serve" | "claim" | "answer";
+export type Goal = "serve" | "claim" | "answer" | "notice";
 
 type Question = Asked & {
   readonly peer: ClusterNode;
@@ -47,6 +47,7 @@ type Wait = {
   readonly slot: number;
   readonly goal: Goal;
   readonly endMs: number;
+  readonly notice: number;
   /** Gets null, or what is missing. */
   readonly done: (obstacle: string | null) => void;
 };
@@ -88,7 +89,8 @@ export class Releases {
     const { nowMs, settings } = this.#view;
     // An earlier answer may be outdated.
     if (this.#questions.get(slot)?.answer) this.#questions.delete(slot);
-    this.#waits.push({ slot, goal, endMs: nowMs + settings.nodeTimeoutMs, done });
+    const notice = goal === "notice" ? this.#notices.ask() : 0;
+    this.#waits.push({ slot, goal, endMs: nowMs + settings.nodeTimeoutMs, notice, done });
   }
 
   heard(sender: ClusterNode, { configEpoch }: Header, text: string): void {
@@ -144,7 +146,8 @@ export class Releases {
   step(): void {
     const { myself, slots } = this.#view;
     this.#answers.step();
-    const wanted = new Set([...slots.awaited.keys(), ...this.#waits.map(({ slot }) => slot)]);
+    const asking = this.#waits.filter(({ goal }) => goal !== "notice");
+    const wanted = new Set([...slots.awaited.keys(), ...asking.map(({ slot }) => slot)]);
     for (const [slot, source] of slots.importing)
       if (source.hasReleaseRule && this.#isOffered(slot)) wanted.add(slot);
     for (const slot of myself.isPrimary ? slots.unclaimedOf(myself) : []) {
@@ -152,7 +155,7 @@ export class Releases {
       if (this.#peerOf(slot) === undefined) this.#claim(slot, this.#view.greatestEpoch);
     }
     for (const slot of this.#questions.keys()) if (!wanted.has(slot)) this.#questions.delete(slot);
-    if (wanted.size === 0) return;
+    if (wanted.size + this.#waits.length === 0) return;
     const obstacles = new Map([...wanted].map((slot) => [slot, this.#pursue(slot)]));
     this.#waits = this.#waits.filter((wait) => !this.#ends(wait, obstacles.get(wait.slot)!));
   }
@@ -231,11 +234,13 @@ export class Releases {
     return "nodes.conf is not saved yet";
   }
 
-  #ends({ done, endMs, goal, slot }: Wait, obstacle: string): boolean {
+  #ends({ done, endMs, goal, notice, slot }: Wait, obstacleToClaim: string): boolean {
     const { myself, nowMs, slots } = this.#view;
     const { answer = null, peer } = this.#questions.get(slot) ?? {};
     const isOpen = this.#peerOf(slot) !== undefined;
+    const obstacle = goal === "notice" ? this.#notices.missing(notice) : obstacleToClaim;
     const isReached = {
+      notice: obstacle === null,
       serve: myself.hasSlot(slot),
       claim: myself.hasSlot(slot) && !slots.isFree(slot),
       answer: answer !== null || !isOpen,

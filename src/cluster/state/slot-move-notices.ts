@@ -133,20 +133,24 @@ export class SlotMoveNotices {
     return this.#view.shardPeers.filter((node) => confirmed(node) < serial);
   }
 
+  /** Names a replica that must still confirm. One that has failed, or lacks the rule, is skipped. */
+  missing(serial: number): string | null {
+    const replica = this.#unconfirmed(serial).find(
+      (node) => !hasFailed(node) && (node.hasReleaseRule || node.heardMs === 0),
+    );
+    return replica === undefined ? null : `replica ${replica.id} has not confirmed the move`;
+  }
+
   /**
-   * What keeps this node from relying on a notice, or null. A replica that has failed or lacks the
-   * rule is skipped. The voters must then have heard this node's epoch, so that they correct it,
-   * and must not have elected it already.
+   * What keeps this node from relying on a notice, or null. If a replica is skipped, the voters must
+   * have heard this node's epoch, so that they correct it, and must not have elected it already.
    */
   obstacle(serial: number): string | null {
     const { myself, nodes, slots, unheardEpochMs } = this.#view;
-    const unconfirmed = this.#unconfirmed(serial);
-    const awaited = unconfirmed.find(
-      (node) => !hasFailed(node) && (node.hasReleaseRule || node.heardMs === 0),
-    );
-    if (awaited !== undefined) return `replica ${awaited.id} has not confirmed the move`;
+    const missing = this.missing(serial);
     // The voters elect nobody in a shard that has never claimed a slot.
-    if (unconfirmed.length === 0 || myself.slotCount === slots.awaited.size) return null;
+    if (missing !== null || myself.slotCount === slots.awaited.size) return missing;
+    if (this.#unconfirmed(serial).length === 0) return null;
     const voters = nodes.all.filter((node) => node.isVoter && node.isWorking);
     if (unheardEpochMs === null) {
       const isContested = myself.isContested || voters.some(({ contests }) => contests);
