@@ -6,7 +6,7 @@ import { CASES } from "./sweep-cases.ts";
 
 /** These need other servers, change the connection for good, or serve operators only. */
 const NOT_SWEPT =
-  /^(?:[ps]?(?:un)?subscribe|migrate|restore-(?:asking|pieces|strings)|trimslots|auth|quit|flushall|acl|config|latency|slowlog|commandlog|hotkeys|module|lolwut|repl|events)$/;
+  /^(?:[ps]?(?:un)?subscribe|migrate|restore-(?:asking|pieces|rename|strings)|trimslots|auth|quit|flushall|acl|config|latency|slowlog|commandlog|hotkeys|module|lolwut|repl|events)$/;
 
 test("the sweep calls every command that applications use", () => {
   const called = new Set(CASES.flat().map(([name]) => name!.toLowerCase()));

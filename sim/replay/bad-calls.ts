@@ -12,7 +12,7 @@ import { FIXTURES, type Fixture } from "./states.ts";
 /** MIGRATE needs another server. Only servers send the others. */
 const LEFT_OUT: readonly string[] = [
   ...["migrate", "trimslots", "ft._restore"],
-  ...["restore-asking", "restore-pieces", "restore-strings"],
+  ...["restore-asking", "restore-pieces", "restore-rename", "restore-strings"],
 ];
 
 export const WRITES: readonly Command[] = serverCommands().list.filter(

@@ -29,7 +29,7 @@ function moving(fill: (source: SimServer) => void) {
     assert.equal(source.ask("DBSIZE"), "0");
     for (const node of [dest!, replica!]) assert.equal(node.ask("DEBUG", "DIGEST"), digest);
   };
-  return { assertArrived, dest: dest!, migrate, source, stage };
+  return { assertArrived, dest: dest!, migrate, replica: replica!, source, stage };
 }
 
 function asking(server: SimServer, ...words: (string | number)[]) {
@@ -134,17 +134,63 @@ test("a sorted set keeps every score and the longest members", () => {
   assert.equal(calls(dest, "restore-asking"), 0);
 });
 
-test("a target's user needs neither of the commands that only ZeroHop has", () => {
+test("a target's user needs none of the commands that only ZeroHop has", () => {
   const { assertArrived, dest, migrate, source } = moving((node) => {
     fillStrings(node);
     fillHash(node);
   });
-  const rules = ["~*", "+@all", "-restore-strings", "-restore-pieces"];
+  const rules = ["~*", "+@all", "-restore-strings", "-restore-pieces", "-restore-rename"];
   dest.ask("ACL", "SETUSER", "mover", "on", ">secret", ...rules);
   assert.equal(source.ask(...migrate("AUTH2", "mover", "secret", "KEYS", ...STRINGS, LARGE)), "OK");
   assertArrived();
   assert.equal(calls(dest, "restore-asking"), STRINGS.length);
 });
+
+for (const isReplacing of [false, true]) {
+  test(`a large value ${isReplacing ? "replaces a key" : "arrives"} with the events of a RESTORE`, () => {
+    const { assertArrived, dest, migrate, replica, source, stage } = moving((node) => {
+      fillHash(node);
+      if (isReplacing) node.ask("PEXPIRE", LARGE, 600_000);
+    });
+    if (isReplacing) asking(dest, "SET", LARGE, "old");
+    stage.time.run(200);
+    const listeners = [dest, replica].map((node) => {
+      node.ask("CONFIG", "SET", "notify-keyspace-events", "EAnoc");
+      const line = node.open(0);
+      line.send([["PSUBSCRIBE", "__keyevent@0__:*"]]);
+      return line;
+    });
+    stage.time.run(200);
+    assert.equal(source.ask(...migrate(...(isReplacing ? ["REPLACE"] : []), "KEYS", LARGE)), "OK");
+    assertArrived();
+    assert.equal(calls(dest, "restore-asking"), 0);
+    const ms = Number(asking(dest, "PTTL", LARGE));
+    assert.ok(isReplacing ? ms > 590_000 && ms <= 600_000 : ms === -1, `the TTL is ${ms}`);
+    const events = ["new", "restore", ...(isReplacing ? ["overwritten", "type_changed"] : [])];
+    for (const { values } of listeners)
+      assert.deepEqual(
+        values.slice(1).map((message) => (message as string[]).slice(2)),
+        events.map((event) => [`__keyevent@0__:${event}`, LARGE]),
+      );
+  });
+}
+
+for (const denied of ["-restore", "-restore-asking"]) {
+  test(`a user with ${denied} may use none of the commands that stand in for it`, () => {
+    const { dest, stage } = moving(() => {});
+    dest.ask("ACL", "SETUSER", "mover", "on", ">secret", "~*", "+@all", denied);
+    const line = dest.open(0);
+    line.send([
+      ["AUTH", "mover", "secret"],
+      ["RESTORE-STRINGS", "NX", LARGE, 0, "value"],
+      ["RESTORE-PIECES", LARGE, ""],
+      ["RESTORE-RENAME", LARGE, LARGE, 1, 0, "NX"],
+    ]);
+    stage.time.run(200);
+    const codes = line.values.map((value) => String(value).split(" ")[0]);
+    assert.deepEqual(codes, ["OK", "-NOPERM", "-NOPERM", "-NOPERM"]);
+  });
+}
 
 test("a copy that vanishes between two pieces does not come back, and the value goes whole", () => {
   const { assertArrived, dest, migrate, source, stage } = moving(fillHash);

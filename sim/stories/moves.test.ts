@@ -322,7 +322,9 @@ for (const denied of [null, "-eval", "-rename", "-multi", "-unlink"]) {
     const all = cluster();
     const { dest, source } = all;
     const length = openWithLarge(all);
-    dest.ask("ACL", "SETUSER", "mover", "on", ">secret", "~*", "+@all", denied ?? "+@all");
+    // Without RESTORE-RENAME, a script renames the copy.
+    const rules = denied === null ? ["+@all"] : ["+@all", "-restore-rename", denied];
+    dest.ask("ACL", "SETUSER", "mover", "on", ">secret", "~*", ...rules);
     const migrate = ["MIGRATE", dest.host, 6379, `${KEY}large`, 0, 1000];
     assert.equal(source.ask(...migrate, "AUTH2", "mover", "secret"), "OK");
     assert.equal(asking(dest, "LLEN", `${KEY}large`), length);

@@ -198,9 +198,15 @@ export class Selector {
 
   private isCommandAllowed(command: CommandInfo, args: Args): boolean {
     if (this.hasAllCommands || (command.flagBits & FLAG_NO_AUTH) !== 0) return true;
+    const { alsoNeeds } = command.spec;
+    if (alsoNeeds !== undefined && !this.allowsAll(alsoNeeds)) return false;
     if (this.allowed[command.id] === 1) return true;
     const first = args.count > 1 ? args.lower(1) : "";
     return this.firstArguments.get(command.id)?.includes(first) === true;
+  }
+
+  private allowsAll(names: readonly string[]): boolean {
+    return names.every((name) => this.allowed[this.catalog.declared(name)!.id] === 1);
   }
 
   private isKeyAllowed(args: Args, i: number, flags: number): boolean {

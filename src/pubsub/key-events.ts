@@ -9,6 +9,7 @@ import { keySlot } from "../base/crc16.ts";
 import { CHANNEL } from "../commands/core/hosts/pubsub.ts";
 import type { ChangeListener } from "../keyspace/hooks.ts";
 import type { HiddenSlots } from "../keyspace/tables/hidden-slots.ts";
+import { isCopyName } from "../keyspace/watch/copy-name.ts";
 import { TEXT_BYTES_MAX } from "../limits.ts";
 import type { Channels } from "./channels.ts";
 
@@ -105,7 +106,7 @@ export class KeyEvents implements ChangeListener {
     const { channels, classes } = this;
     if (!classes.has(classOf(event)) || !channels.hasListeners) return;
     const slot = keySlot(source, start, end);
-    if (this.hiddenSlots.has(slot)) return;
+    if (this.hiddenSlots.has(slot) || isCopyName(source, start, end)) return;
     const key = source.slice(start, end);
     const name = latin1Bytes(event);
     if (classes.has("K")) {

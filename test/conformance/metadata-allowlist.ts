@@ -70,6 +70,7 @@ const OUR_COMMANDS: readonly string[] = [
   "quorum",
   "repl",
   "restore-pieces",
+  "restore-rename",
   "restore-strings",
   "scope",
   "sentinel",

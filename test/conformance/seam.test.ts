@@ -43,6 +43,17 @@ function two(call: string, first: string, second: string): Case {
   return { call, events: [`${first} a`, `${second} a`], dirty: 1 };
 }
 
+const COPY = "{a}:migrating:zerohop:1";
+
+/** A call on the copy of a moving value, whose changes are not published as key events. */
+function ofCopy(call: string, events: string[], dirty: number): Case {
+  return { before: [`RPUSH ${COPY} x`], call, events, dirty };
+}
+
+function piece(...words: string[]): string {
+  return encodeCommand(words).toString("latin1");
+}
+
 const PAST_SECONDS = "1000000000";
 const FUTURE_SECONDS = "4000000000";
 /** DUMP of 10. */
@@ -151,8 +162,17 @@ const CASES: Cases = {
   ],
   "restore-asking": [one(`RESTORE-ASKING n 0 ${DUMPED}`, "restore", "n")],
   "restore-pieces": [
-    one("RESTORE-PIECES a *3\r\n$7\r\nPEXPIRE\r\n$1\r\na\r\n$4\r\n9000\r\n", "expire"),
-    nothing("RESTORE-PIECES a *2\r\n$3\r\nDEL\r\n$1\r\na\r\n"),
+    ofCopy(`RESTORE-PIECES ${COPY} ${piece("PEXPIRE", COPY, "9000")}`, [`expire ${COPY}`], 1),
+    ofCopy(`RESTORE-PIECES ${COPY} ${piece("DEL", COPY)}`, [], 0),
+    nothing(`RESTORE-PIECES a ${piece("PEXPIRE", "a", "9000")}`),
+  ],
+  "restore-rename": [
+    ofCopy(
+      `RESTORE-RENAME ${COPY} n 1 0 NX`,
+      [`persist ${COPY}`, `rename_from ${COPY}`, "restore n"],
+      2,
+    ),
+    ofCopy(`RESTORE-RENAME ${COPY} a 1 0 NX`, [], 0),
   ],
   "restore-strings": [
     one("RESTORE-STRINGS NX n 0 1 a 0 2 m 0 3", "restore", "n"),

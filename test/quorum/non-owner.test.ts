@@ -16,6 +16,7 @@ const BY_HAND = [
   "MIGRATE 127.0.0.1 0 k 0 10",
   "RESTORE-ASKING k 0 payload",
   "RESTORE-PIECES k commands",
+  "RESTORE-RENAME copy k 1 0 NX",
   "RESTORE-STRINGS NX k 0 value",
   "FUNCTION LOAD code",
   "FUNCTION DELETE library",

@@ -16,6 +16,8 @@ export type CommandDescription = {
   /** For `target`. A subcommand also needs its container. */
   availability?: Availability;
   forms?: readonly Form[];
+  /** The commands whose work it does, in lower case. An ACL that denies one denies it too. */
+  alsoNeeds?: readonly string[];
   /** Set if scripts could not call it from the start. */
   inScripts?: Availability;
   /** What a release answers to an option that it lacks; by default a syntax error. */

@@ -11,6 +11,7 @@ import { copyBytes, copyLong } from "../../base/bytes.ts";
 import type { Database } from "../../keyspace/database.ts";
 import { bigStart, makeBigBlock } from "../../keyspace/values/big-string.ts";
 import { NO_MEMORY, PUT_OFF, WRITTEN } from "../../keyspace/values/big-string-copy.ts";
+import { isCopyName } from "../../keyspace/watch/copy-name.ts";
 import type { Heap } from "../../memory/heap.ts";
 import { CHUNK_SHIFT } from "../../memory/layout.ts";
 import {
@@ -153,8 +154,13 @@ function copyBlock(heap: Heap, source: number, length: number): number {
   return block;
 }
 
+/** True if argument `i` names the copy of a large value that MIGRATE is sending here. */
+export function isCopy(args: Args, i: number): boolean {
+  return isCopyName(args.source(i), args.start[i]!, args.end[i]!);
+}
+
 /** True if the key was renamed or the names are equal. Otherwise replies and returns false. */
-function renameOrReply(
+export function renameOrReply(
   db: Database,
   args: Args,
   isOnlyNew: boolean,
@@ -189,7 +195,7 @@ function renameOrReply(
   }
   db.changes.replacedWhole(args, 2, old);
   db.changes.key("rename_from", args, 1);
-  db.changes.secondKey("rename_to", args, 2);
+  db.changes.secondKey(isCopy(args, 1) ? "restore" : "rename_to", args, 2);
   return true;
 }
 

@@ -3,6 +3,9 @@
 import type { CommandSpec } from "../core/spec.ts";
 import { RESTORE } from "../generic/dump.ts";
 
+/** For `alsoNeeds` of the commands that MIGRATE sends in place of this one. */
+export const AS_RESTORE: readonly string[] = ["restore", "restore-asking"];
+
 export const RESTORE_ASKING: CommandSpec = {
   ...RESTORE,
   name: "RESTORE-ASKING",

@@ -14,6 +14,7 @@ import { block, int, key, multiple, oneOf, str, token } from "../core/grammar.ts
 import { propagateString, propagateTimedString } from "../core/propagate.ts";
 import type { CommandSpec } from "../core/spec.ts";
 import { setString } from "../string/value.ts";
+import { AS_RESTORE } from "./restore-asking.ts";
 
 const FIRST = 2;
 const WORDS_PER_KEY = 3;
@@ -61,10 +62,11 @@ export const RESTORE_STRINGS: CommandSpec = {
   since: "8.0.0",
   complexity: "O(N) for N keys.",
   summary: "Stores strings for MIGRATE until one fails, and returns how many.",
-  differs: "Only ZeroHop has it.",
+  differs: "Only ZeroHop has it. The user also needs RESTORE and RESTORE-ASKING.",
   availability: ZEROHOP_ONLY,
   system: true,
   flags: ["write", "denyoom", "asking"],
+  alsoNeeds: AS_RESTORE,
   traits: { isBetweenNodes: true, imports: true },
   categories: ["keyspace", "dangerous"],
   args: [
