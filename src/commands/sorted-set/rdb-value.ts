@@ -248,34 +248,41 @@ function finish(db: Database, shard: number, into: LoadedValue): number {
   const count = view.getUint16(0, true);
   if (count === 0) return LOAD_BAD;
   if (!mayHave(thresholds, count)) return enlarge(db, shard, into);
-  const places: number[] = [];
-  for (let at = FIRST_PLACE; at < length; at = entryEnd(small, entryEnd(small, at))) {
+  let isSorted = true;
+  for (let at = FIRST_PLACE, before = -1; at < length; at = placeAfter(small, at)) {
     loadEntry(small, view, at, member);
     if (member.length > thresholds.zsetValue) return enlarge(db, shard, into);
-    places.push(at);
+    isSorted &&= before < 0 || comparePlaces(into, before, at) < 0;
+    before = at;
   }
   if (hasDuplicate(small, FIRST_PLACE, count, 2)) return LOAD_BAD;
-  sort(into, places);
+  if (!isSorted) sort(into);
   return LOADED;
 }
 
-/** Sorts the members at these offsets. */
-function sort({ small, view, length }: LoadedValue, places: number[]): void {
-  const inOrder = places.toSorted((a, b) => {
-    const [score, otherScore] = [
-      readScore(small, entryEnd(small, a)),
-      readScore(small, entryEnd(small, b)),
-    ];
-    if (score !== otherScore) return score < otherScore ? -1 : 1;
-    loadEntry(small, view, a, member);
-    loadEntry(small, view, b, early);
-    return compareNames(member, early);
-  });
-  if (inOrder.every((at, n) => at === places[n])) return;
+function placeAfter(small: Uint8Array, at: number): number {
+  return entryEnd(small, entryEnd(small, at));
+}
+
+/** Order of the members at two offsets. */
+function comparePlaces({ small, view }: LoadedValue, a: number, b: number): number {
+  const score = readScore(small, entryEnd(small, a));
+  const otherScore = readScore(small, entryEnd(small, b));
+  if (score !== otherScore) return score < otherScore ? -1 : 1;
+  loadEntry(small, view, a, member);
+  loadEntry(small, view, b, early);
+  return compareNames(member, early);
+}
+
+function sort(into: LoadedValue): void {
+  const { small, length } = into;
+  const places: number[] = [];
+  for (let at = FIRST_PLACE; at < length; at = placeAfter(small, at)) places.push(at);
+  places.sort((a, b) => comparePlaces(into, a, b));
   const copy = small.slice(0, length);
   let to = FIRST_PLACE;
-  for (const at of inOrder) {
-    const end = entryEnd(copy, entryEnd(copy, at));
+  for (const at of places) {
+    const end = placeAfter(copy, at);
     small.set(copy.subarray(at, end), to);
     to += end - at;
   }
