@@ -29,6 +29,7 @@ test("RESTORE-PIECES runs only whole commands that add to its own key, which mus
   );
   assert.equal(t.call("LRANGE", COPY, "0", "-1"), piecesOf("a b"));
   assert.equal(t.call("LRANGE", "other", "0", "-1"), piecesOf("a"));
+  assert.match(run(COPY, piecesOf(`PEXPIRE ${COPY} 0`, `RPUSH ${COPY} e`)), /no such key/);
   t.check();
 });
 

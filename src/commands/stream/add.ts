@@ -26,7 +26,7 @@ import {
   type TokenName,
 } from "./producers.ts";
 import { POLICY } from "./references.ts";
-import { propagateLength, TRIM, TrimOptions, trim, trimmedShare } from "./trim.ts";
+import { mayBeOption, propagateLength, TRIM, TrimOptions, trim, trimmedShare } from "./trim.ts";
 import {
   appendEntry,
   isStreamOrReply,
@@ -221,9 +221,9 @@ function addEntry(
   return -1;
 }
 
-/** Options, which may trim the stream, precede the ID. Only they begin with a letter. */
+/** Options, which may trim the stream, precede the ID. */
 function hasOptions(args: Args): boolean {
-  return args.source(2)[args.start[2]!]! >= "A".charCodeAt(0);
+  return mayBeOption(args, 2);
 }
 
 export const XADD: CommandSpec = {

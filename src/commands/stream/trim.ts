@@ -81,6 +81,7 @@ export class TrimOptions {
     this.tokenAt = 0;
     let i = 2;
     for (; i < args.count; i++) {
+      if (isAdd && !mayBeOption(args, i)) break;
       const hasMore = i + 1 < args.count;
       if (hasMore && args.is(i, "MAXLEN")) {
         i = this.readThreshold(args, i, "length", reply);
@@ -292,4 +293,9 @@ export function propagateLength(words: CommandWriter, length: number): void {
   words.text("MAXLEN");
   words.text("=");
   words.integer(length);
+}
+
+/** Every option begins with a letter, and no ID does. */
+export function mayBeOption(args: Args, i: number): boolean {
+  return args.source(i)[args.start[i]!]! >= "A".charCodeAt(0);
 }
