@@ -13,47 +13,72 @@ const id = new StreamId();
 const idText = new Uint8Array(ID_CHARS_MAX);
 const idView = new DataView(idText.buffer);
 
-/** `begin` starts one entry's command, which then gets this many words: ID, names and values. */
-export function putEntries(block: SavedBlock, begin: (words: number) => RequestText): void {
-  const { elements } = block;
-  const [base, view] = [new DataView(block.id.buffer), new DataView(elements.buffer)];
-  let at = 0;
-  const skip = (): number => {
-    const start = at;
-    at = entryEnd(elements, at);
-    return start;
-  };
-  const integer = (): number => {
-    entryInteger(elements, skip());
+/** A position among the elements of a block. */
+class Cursor {
+  at = 0;
+  private readonly bytes: Uint8Array;
+  private readonly view: DataView;
+
+  constructor(bytes: Uint8Array, view: DataView) {
+    this.bytes = bytes;
+    this.view = view;
+  }
+
+  skip(elements: number): void {
+    for (let n = 0; n < elements; n++) this.at = entryEnd(this.bytes, this.at);
+  }
+
+  integer(): number {
+    entryInteger(this.bytes, this.at);
+    this.at = entryEnd(this.bytes, this.at);
     return int64.lo;
-  };
+  }
+
   /** Leaves the sum of the next integer and a half of the block's ID in `int64`. */
-  const halfOfId = (offset: number): void => {
-    const lo = (integer() >>> 0) + base.getUint32(offset + 4);
+  halfOfId(base: DataView, offset: number): void {
+    const lo = (this.integer() >>> 0) + base.getUint32(offset + 4);
     int64.hi = (int64.hi + base.getInt32(offset) + (lo > 0xffffffff ? 1 : 0)) | 0;
     int64.lo = lo | 0;
-  };
-  const put = (to: RequestText | null, element: number): void => {
-    text.read(elements, view, element);
-    to?.put(text.source, text.view, text.start, text.end);
-  };
-  const entries = integer() + integer();
-  const names = Array.from({ length: integer() }, skip);
+  }
+
+  put(to: RequestText): void {
+    text.read(this.bytes, this.view, this.at);
+    to.put(text.source, text.view, text.start, text.end);
+    this.at = entryEnd(this.bytes, this.at);
+  }
+}
+
+/** `begin` starts one entry's command, which then gets this many words: ID, names and values. */
+export function putEntries(block: SavedBlock, begin: (words: number) => RequestText): void {
+  const base = new DataView(block.id.buffer);
+  const view = new DataView(block.elements.buffer);
+  const from = new Cursor(block.elements, view);
+  const shared = new Cursor(block.elements, view);
+  const entries = from.integer() + from.integer();
+  const sharedCount = from.integer();
+  const sharedAt = from.at;
+  from.skip(sharedCount);
   for (let n = 0; n < entries; n++) {
     // The element that closes the names, or the entry before.
-    skip();
-    const flags = integer();
-    halfOfId(0);
+    from.skip(1);
+    const flags = from.integer();
+    from.halfOfId(base, 0);
     const { hi, lo } = int64;
-    halfOfId(8);
+    from.halfOfId(base, 8);
     id.set(hi, lo, int64.hi, int64.lo);
     const hasNames = (flags & SAME_NAMES) === 0;
-    const fields = hasNames ? integer() : names.length;
-    const to = (flags & DELETED) === 0 ? begin(1 + 2 * fields) : null;
-    to?.put(idText, idView, 0, id.format(idText, 0));
+    const fields = hasNames ? from.integer() : sharedCount;
+    if ((flags & DELETED) !== 0) {
+      from.skip(hasNames ? 2 * fields : fields);
+      continue;
+    }
+    const to = begin(1 + 2 * fields);
+    to.put(idText, idView, 0, id.format(idText, 0));
+    const names = hasNames ? from : shared;
+    shared.at = sharedAt;
     for (let field = 0; field < fields; field++) {
-      put(to, hasNames ? skip() : names[field]!);
-      put(to, skip());
+      names.put(to);
+      from.put(to);
     }
   }
 }

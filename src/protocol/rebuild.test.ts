@@ -187,3 +187,27 @@ for (const [add, wordsOf] of Object.entries(ADDERS)) {
     });
   }
 }
+
+test("a short set or stream takes one RESTORE, and keeps its encoding", () => {
+  const [from, to] = [0, 1].map(() => new TestStore({ commands: COMMANDS })) as [
+    TestStore,
+    TestStore,
+  ];
+  from.calls("SADD set a 1", `SADD table ${"x".repeat(100)}`, "XADD stream 1 a b");
+  const writer = new RdbWriter();
+  saveAll(from.store, writer, () => {});
+  const rebuilder = new Rebuilder();
+  rebuilder.push(writer.bytes.subarray(0, writer.length));
+  const reader = new FrameReader();
+  reader.push(Buffer.from(rebuilder.commands.bytes.subarray(0, rebuilder.commands.length)));
+  assert.deepEqual(textsOf(reader.next()!.reply), ["SELECT", "0"]);
+  for (let frame = reader.next(); frame !== undefined; frame = reader.next()) {
+    const words = textsOf(frame.reply);
+    assert.equal(words[0], "RESTORE");
+    to.call(...words);
+    const encoding = ["OBJECT", "ENCODING", words[1]!];
+    assert.equal(to.call(...encoding), from.call(...encoding));
+  }
+  assert.equal(rebuilder.keys, 3);
+  assert.equal(to.call("DEBUG", "DIGEST"), from.call("DEBUG", "DIGEST"));
+});

@@ -176,12 +176,13 @@ export class RequestText implements CommandWriter {
     if (--this.missing === 0) this.ended();
   }
 
-  /** Like `named`, for the first `length` bytes of a buffer. */
-  encoded(source: Uint8Array, view: DataView, length: number): void {
+  /** Like `named`, for the words in the first `length` bytes of a buffer. */
+  encoded(source: Uint8Array, view: DataView, length: number, words = 1): void {
     this.reserve(length);
     copyBytes(this.bytes, this.view, this.length, source, view, 0, length);
     this.length += length;
-    if (--this.missing === 0) this.ended();
+    this.missing -= words;
+    if (this.missing === 0) this.ended();
   }
 
   /** Bytes as they are. */
