@@ -5,19 +5,40 @@ import { prepare } from "../application/setups.ts";
 import { FIXED_RATE, FLAT_OUT, type SendTraffic, withTraffic } from "../application/traffic.ts";
 import type { Target } from "../measure.ts";
 import { progress } from "../row.ts";
-import { moveSlot, STAYING_TAG } from "../rows/cluster.ts";
+import { moveSlot, SLOT_RANGES, STAYING_TAG } from "../rows/cluster.ts";
 import { until } from "../rows/until.ts";
 import { formatNumber } from "../table.ts";
-import { type Data, hash, numbered, strings, VALUE_BYTES, withClient } from "./data.ts";
+import {
+  collections,
+  type Data,
+  ELEMENT_BYTES,
+  HASH,
+  hash,
+  LIST,
+  numbered,
+  SET,
+  SORTED_SET,
+  STREAM,
+  strings,
+  VALUE_BYTES,
+  withClient,
+} from "./data.ts";
 import { type Experiment, formatWhole, groupedBy, type Lab, type Side } from "./experiment.ts";
 import { untilWritable, witness } from "./ledger.ts";
 import { countStrays, ownerIn, planOf, readMap, tagOf, withCluster, withQuorum } from "./nodes.ts";
 
 const FULL = {
   ...{ slotKeys: 10_000, slots: 1000, keysPerSlot: 50, fields: 500_000, scope: 200_000 },
-  rate: FIXED_RATE,
+  ...{ mixedSlots: 300, queue: 100_000, rate: FIXED_RATE },
 };
-const SMALL = { slotKeys: 200, slots: 10, keysPerSlot: 10, fields: 2000, scope: 500, rate: 200 };
+const SMALL = {
+  ...{ slotKeys: 200, slots: 10, keysPerSlot: 10, fields: 2000, scope: 500 },
+  ...{ mixedSlots: 4, queue: 2500, rate: 200 },
+};
+const MIXED = [HASH, SET, SORTED_SET, LIST, STREAM];
+const MIXED_ELEMENTS = 10;
+const QUEUE = [LIST, SORTED_SET, STREAM];
+const REPLICA_WAIT_MS = "60000";
 const KEYS_PER_MIGRATE = 100;
 const WRITERS = 4;
 /** Otherwise the first move would be charged with V8's compiling of the traffic's commands. */
@@ -37,44 +58,63 @@ type Move = {
 
 type Cargo = Pick<Move, "what" | "data" | "written"> & { first: number; last: number };
 
-function stringsIn(what: string, first: number, slots: number, keysPerSlot: number): Cargo {
+function keysIn(
+  what: string,
+  first: number,
+  slots: number,
+  keysPerSlot: number,
+  dataOf: (keys: readonly string[]) => Data = strings,
+): Cargo {
   const last = first + slots - 1;
   const keys = slotsIn([[first, last]]).flatMap((slot) => numbered(tagOf(slot), keysPerSlot));
   const written = numbered("ledger", WRITERS).map(
     (name, i) => tagOf(first + Math.floor((i * slots) / WRITERS)) + name,
   );
-  return { what, first, last, data: strings(keys), written };
+  return { what, first, last, data: dataOf(keys), written };
 }
 
-/** Takes up to 1,002 slots from `first` on. */
+/** Takes up to 1,303 slots from `first` on. */
 function cargoFrom(first: number, { isSmall }: Lab): Cargo[] {
-  const { fields, keysPerSlot, slotKeys, slots } = isSmall ? SMALL : FULL;
+  const { fields, keysPerSlot, mixedSlots, queue, slotKeys, slots } = isSmall ? SMALL : FULL;
+  const mixed = (keys: readonly string[]): Data => collections(keys, MIXED, MIXED_ELEMENTS);
   const large = `${tagOf(first + 1)}large`;
   return [
-    stringsIn("one slot", first, 1, slotKeys),
-    stringsIn("many slots", first + 2, slots, keysPerSlot),
+    keysIn("one slot", first, 1, slotKeys),
+    keysIn("many slots", first + 3, slots, keysPerSlot),
     {
       ...{ what: "a large hash", first: first + 1, last: first + 1 },
       ...{ data: hash(large, fields), written: Array<string>(WRITERS).fill(large) },
     },
+    keysIn("mixed types", first + 3 + slots, mixedSlots, keysPerSlot, mixed),
+    keysIn("a queue", first + 2, 1, QUEUE.length, (keys) => collections(keys, QUEUE, queue)),
   ];
 }
 
 function clusterMoves(lab: Lab, side: Side, nodes: readonly Target[], ids: readonly string[]) {
   const [source, destination] = nodes as [Target, Target];
   const countMisrouted = (): Promise<number> => countStrays(nodes);
+  // The source's replica would otherwise still be loading the data during the move.
+  const replicated = ({ load, countLost }: Data): Data => ({
+    countLost,
+    async load(port) {
+      await load(port);
+      await source.control.call("SET", `${STAYING_TAG}loaded`, "");
+      if ((await source.control.call("WAIT", "1", REPLICA_WAIT_MS)) !== 1)
+        throw new Error("the source's replica has not received the data");
+    },
+  });
   const byKey = cargoFrom(0, lab).map(
     ({ first, last, ...cargo }): Move => ({
-      ...{ ...cargo, how: "key by key", countMisrouted },
+      ...{ ...cargo, data: replicated(cargo.data), how: "key by key", countMisrouted },
       async run() {
         for (let slot = first; slot <= last; slot++)
           await moveSlot(nodes, ids, slot, KEYS_PER_MIGRATE);
       },
     }),
   );
-  const atomic = (side.hasAtomicMigration ? cargoFrom(2000, lab) : []).map(
+  const atomic = (side.hasAtomicMigration ? cargoFrom(1500, lab) : []).map(
     ({ first, last, ...cargo }): Move => ({
-      ...{ ...cargo, how: "atomically", countMisrouted },
+      ...{ ...cargo, data: replicated(cargo.data), how: "atomically", countMisrouted },
       async run() {
         await destination.control.call("CLUSTER", "MIGRATION", "IMPORT", `${first}`, `${last}`);
         await until("the slots have moved", async () => {
@@ -151,9 +191,11 @@ function noMove({ isSmall }: Lab, nodes: readonly Target[]): Move {
 }
 
 function inCluster(lab: Lab, side: Side, send: SendTraffic): Promise<string[][]> {
-  return withCluster(side.plan, { hasReplicas: false }, (nodes, ids) =>
-    measure(lab, side, nodes, send, [noMove(lab, nodes), ...clusterMoves(lab, side, nodes, ids)]),
-  );
+  return withCluster(side.plan, { hasReplicas: true }, (all, ids) => {
+    const nodes = all.slice(0, SLOT_RANGES.length);
+    const moves = [noMove(lab, nodes), ...clusterMoves(lab, side, nodes, ids)];
+    return measure(lab, side, nodes, send, moves);
+  });
 }
 
 function inQuorum(lab: Lab, side: Side, send: SendTraffic): Promise<string[][]> {
@@ -168,14 +210,15 @@ function inQuorum(lab: Lab, side: Side, send: SendTraffic): Promise<string[][]> 
 
 export const moves: Experiment = {
   name: "moves",
-  summary: "errors, p99 and duration while slots, a large hash and a scope move",
+  summary: "errors, p99 and duration while slots, large keys and a scope move",
   async run(lab) {
     const rows: string[][] = [];
     await withTraffic({ prefix: STAYING_TAG, smoke: lab.isSmall }, async (send) => {
       for (const side of lab.sides) rows.push(...(await inCluster(lab, side, send)));
       rows.push(...(await inQuorum(lab, lab.sides[0]!, send)));
     });
-    const { fields, keysPerSlot, rate, scope, slotKeys, slots } = lab.isSmall ? SMALL : FULL;
+    const sizes = lab.isSmall ? SMALL : FULL;
+    const { fields, keysPerSlot, mixedSlots, queue, rate, scope, slotKeys, slots } = sizes;
     return {
       columns: [
         ...["what moves", "how", "server", "seconds", "p99 ms", "longest wait ms"],
@@ -183,8 +226,11 @@ export const moves: Experiment = {
       ],
       rows: groupedBy(rows, 2),
       notes: [
+        "Each of the three primaries has a replica.",
         `One slot has ${formatWhole(slotKeys)} keys. Many slots are ${formatWhole(slots)}, with ${keysPerSlot} keys each.`,
         `The hash has ${formatWhole(fields)} fields, and the scope ${formatWhole(scope)} keys. Values have ${VALUE_BYTES} bytes.`,
+        `Mixed types are ${mixedSlots} slots of ${keysPerSlot} hashes, sets, sorted sets, lists and streams, with ${MIXED_ELEMENTS} elements each.`,
+        `The queue is a list, a sorted set and a stream of ${formatWhole(queue)} elements each. Elements have ${ELEMENT_BYTES} bytes.`,
         "The scope goes to a member without a copy. Redis has no scopes.",
         `The p99 is of an application's ${formatWhole(rate)} requests a second for other keys of the source.`,
         `The longest wait and the errors are those of ${WRITERS} writers to the data that moves.`,

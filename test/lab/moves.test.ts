@@ -3,5 +3,5 @@ import { test } from "node:test";
 import { assertRows, besideRedis, NEEDED } from "./lab.ts";
 
 test("moves: each kind of move has a row", NEEDED, async () => {
-  assertRows(await besideRedis("moves"), 8, 7, 3);
+  assertRows(await besideRedis("moves"), 12, 11, 3);
 });
