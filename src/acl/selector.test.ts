@@ -20,9 +20,15 @@ function allowedBy(...rules: string[]): string[] {
   return commands.filter((one) => selector.deny(one, args, keys) === null).map(({ name }) => name);
 }
 
+/** These are allowed only together with RESTORE and RESTORE-ASKING. */
+const AS_RESTORE = ["restore-pieces", "restore-rename", "restore-strings"];
+
 function assertRule(name: string, covers: (command: CommandInfo) => boolean): void {
-  const named = (isCovered: boolean) =>
-    commands.filter((one) => covers(one) === isCovered).map((one) => one.name);
+  const named = (isCovered: boolean): string[] => {
+    const names = commands.filter((one) => covers(one) === isCovered).map((one) => one.name);
+    const mayRestore = names.includes("restore") && names.includes("restore-asking");
+    return names.filter((one) => mayRestore || !AS_RESTORE.includes(one));
+  };
   assert.deepEqual(allowedBy(`+${name}`), named(true), `+${name}`);
   assert.deepEqual(allowedBy("+@all", `-${name}`), named(false), `-${name}`);
 }
