@@ -9,6 +9,7 @@ import { keySlot } from "../base/crc16.ts";
 import { CHANNEL } from "../commands/core/hosts/pubsub.ts";
 import type { ChangeListener } from "../keyspace/hooks.ts";
 import type { HiddenSlots } from "../keyspace/tables/hidden-slots.ts";
+import { isCopyName } from "../keyspace/watch/copy-name.ts";
 import { TEXT_BYTES_MAX } from "../limits.ts";
 import type { Channels } from "./channels.ts";
 
@@ -108,6 +109,7 @@ export class KeyEvents implements ChangeListener {
     if (!classes.has(classOf(event)) || !channels.hasListeners) return;
     const slot = keySlot(source, start, end);
     if (this.store.isScratch || this.store.hiddenSlots.has(slot)) return;
+    if (isCopyName(source, start, end)) return;
     const key = source.slice(start, end);
     const name = latin1Bytes(event);
     if (classes.has("K")) {
