@@ -24,7 +24,7 @@ function keysBetween(first: number, last: number): string[] {
   return [...keys.values()];
 }
 
-/** The steps of `redis-cli --cluster reshard`, which itself refuses to start beside an open slot. */
+/** The steps of `redis-cli --cluster reshard`, which refuses to start beside an open slot. */
 async function move(
   keys: readonly string[],
   from: Server,

@@ -142,8 +142,8 @@ export class SlotMoveNotices {
   }
 
   /**
-   * What keeps this node from relying on a notice, or null. If a replica is skipped, the voters must
-   * have heard this node's epoch, so that they correct it, and must not have elected it already.
+   * What keeps this node from relying on a notice, or null. If a replica is skipped, the voters
+   * must have heard this node's epoch, so that they correct it, and must not have elected it.
    */
   obstacle(serial: number): string | null {
     const { myself, nodes, slots, unheardEpochMs } = this.#view;
