@@ -47,6 +47,7 @@ test("a library that may change what it has made while loading keeps state", () 
     ["local words = ('a b'):gmatch('%a')", "return words()"],
   ] as const)
     assert.ok(keepsState(library(parts)), parts.join(" / "));
+  assert.ok(keepsState("redis.register_function('next', ('a b'):gmatch('%a'))"));
 });
 
 test("constants, helpers and the tables of one call are no state", () => {

@@ -250,11 +250,14 @@ function changesNothing(main: FunctionBody): boolean {
   const kept = [...load.captured].filter(({ owner }) => loadedScopes.has(owner));
   if (kept.some(({ isAssignedWithin }) => isAssignedWithin)) return false;
   const loaded = (one: Variable): Value[] => [...(load.variables.get(one)?.values ?? [])];
-  if (!kept.flatMap(loaded).some((value) => value instanceof Table)) return true;
+  // An iterator may itself be registered.
+  const { made, registered } = load.builtIns;
+  const hasTables = kept.flatMap(loaded).some((value) => value instanceof Table);
+  if (!hasTables && !registered.values.has(made)) return true;
   const calls = new Phase(flow, load);
   const words = new Cell();
   flow.add(words, calls.builtIns.made);
-  calls.call(load.builtIns.registered, { fixed: [words, words], rest: new Cell() }, new Cell());
+  calls.call(registered, { fixed: [words, words], rest: new Cell() }, new Cell());
   flow.settle();
   return true;
 }
