@@ -35,6 +35,12 @@ export function digestState(db: Database, p: number, into: Digest, terms: DataTe
   add("deleted");
   readId(heap, head, V_LAST_ID, id);
   add(`last ${entriesAdded(heap, head)}`);
+  // Redis saves the limits that it was configured with, and does not log them.
+  if (!terms.isFromRedis) digestTokens(db, head, add, terms);
+  eachNamed(db, head, (named) => digestGroup(db, named, add, terms));
+}
+
+function digestTokens(db: Database, head: number, add: AddFact, terms: DataTerms): void {
   const seconds = figureOf(db, head, DURATION);
   add(`limits ${seconds} ${figureOf(db, head, MAX_SIZE)}`);
   eachProducer(db, head, (producer) =>
@@ -44,7 +50,6 @@ export function digestState(db: Database, p: number, into: Digest, terms: DataTe
       if (madeMs + 1000 * seconds > terms.nowMs) add("token", producer, token);
     }),
   );
-  eachNamed(db, head, (named) => digestGroup(db, named, add, terms));
 }
 
 function digestGroup(db: Database, named: number, add: AddFact, terms: DataTerms): void {

@@ -68,6 +68,20 @@ test(`every write that changes a key changes its digest (${seedText(SEED)})`, ()
   assert.deepEqual(idle(), [], "commands that never changed a digest");
 });
 
+test("beside a snapshot of Redis, the configured limits of idempotent IDs are no data", () => {
+  const digests = (seconds: number, tokens: number): (string | undefined)[] => {
+    const t = new TestStore({ commands: COMMANDS, shards: 4 });
+    Object.assign(t.store.thresholds, { streamTokenSeconds: seconds, streamTokens: tokens });
+    t.call("XADD", "plain", "1-1", "f", "v");
+    for (const token of ["a", "b"]) t.call("XADD", "once", "IDMP", "p", token, "*", "f", "v");
+    const db = t.store.databases[0]!;
+    const found: (string | undefined)[] = [];
+    eachKey(db, (p) => found.push(dataDigest(db, p, { nowMs: 0, isFromRedis: true })?.text));
+    return found.sort();
+  };
+  assert.deepEqual(digests(500, 100), digests(100, 1));
+});
+
 test(`a store has the digests of its replayed log (${seedText(SEED)})`, () => {
   const random = new Random(SEED);
   const calls = new WriteCalls(random);
