@@ -5,9 +5,10 @@ import { ClusterNode } from "../../src/cluster/state/node.ts";
 import { slotOf } from "../../src/testing/dataset.ts";
 import { writersOf } from "../nodes/checks.ts";
 import { PORT, type SimServer } from "../nodes/server.ts";
+import type { Stage } from "../nodes/stage.ts";
 import { discord } from "../worlds/cluster.ts";
 import { expectMark } from "./expect-mark.ts";
-import { idOf, KEYS_OF_SECOND, migrate, override, setSlot } from "./key-moves.ts";
+import { idOf, KEYS_OF_SECOND, migrate, moveSlot, override, setSlot } from "./key-moves.ts";
 import { cluster, TIMEOUT_MS } from "./shard.ts";
 
 /** In a slot of the third primary. */
@@ -50,6 +51,10 @@ type Six = [SimServer, SimServer, SimServer, SimServer, SimServer, SimServer];
 
 function epochOf(node: SimServer): number {
   return Number(/current_epoch:(\d+)/.exec(String(node.ask("CLUSTER", "INFO")))![1]);
+}
+
+function awaitPromotion(stage: Stage, node: SimServer): void {
+  stage.until(() => (node.replication("role") === "master" ? null : "no failover"));
 }
 
 function filesAside({ disk }: SimServer): string[] {
@@ -129,7 +134,7 @@ test("a successor does not take a released slot, and leads clients to its keys",
   destination.open(0).send([["CLUSTER", "SETSLOT", SLOT, "NODE", idOf(destination)]]);
   stage.time.run(50);
   source.kill();
-  stage.until(() => (successor.replication("role") === "master" ? null : "no failover"));
+  awaitPromotion(stage, successor);
   stage.time.run(1500);
   assert.equal(successor.ask("GET", KEY), `-ASK ${SLOT} ${destination.host}:${PORT}`);
   assert.equal(scene.read(third), "moved");
@@ -145,7 +150,7 @@ test("a replica that restarts during a move goes on with it as a successor", () 
   });
   for (const node of [source, successor]) node.kill();
   successor.start();
-  stage.until(() => (successor.replication("role") === "master" ? null : "no failover"));
+  awaitPromotion(stage, successor);
   stage.time.run(2 * TIMEOUT_MS);
   assert.equal(read(third), "moved");
 });
@@ -159,7 +164,7 @@ test("a failed replica does not hold a move up, and does not take the slot later
   assert.equal(scene.end(destination), "OK");
   source.kill();
   successor.start();
-  stage.until(() => (successor.replication("role") === "master" ? null : "no failover"));
+  awaitPromotion(stage, successor);
   source.start();
   scene.rest();
   assert.equal(destination.ask("GET", KEY), "moved");
@@ -230,7 +235,7 @@ test("a successor asks the source for a slot that its primary has claimed unhear
   const { cutOff, destination, heir, rest, stage } = moving();
   const heal = cutOff([destination]);
   override(destination, KEY);
-  stage.until(() => (heir.replication("role") === "master" ? null : "no failover"));
+  awaitPromotion(stage, heir);
   heal();
   rest();
   assert.equal(heir.ask("GET", KEY), "moved");
@@ -292,4 +297,101 @@ test("an import opens again if a source that cannot be asked still has keys", (t
   stage.time.run(500);
   assert.match(String(destination.ask("CLUSTER", "NODES")), RegExp(`\\[${SLOT}-<-`));
   assert.equal(read(destination), "kept");
+});
+
+test("a source that has missed the claim votes for the destination's replica", () => {
+  const { cutOff, destination, heir, read, source, stage, third } = moving();
+  heir.pause();
+  destination.open(0).send([["CLUSTER", "SETSLOT", SLOT, "NODE", idOf(destination)]]);
+  stage.time.run(50);
+  cutOff([destination], [source]);
+  heir.resume();
+  stage.time.run(200);
+  destination.kill();
+  awaitPromotion(stage, heir);
+  stage.time.run(TIMEOUT_MS);
+  assert.equal(read(third), "moved");
+});
+
+test("a destination votes for the replica of a source that cannot be asked", (t) => {
+  const { destination, end, read, source, stage, successor, third } = moving();
+  hideRule(t, source);
+  source.kill();
+  assert.equal(end(destination), "OK");
+  awaitPromotion(stage, successor);
+  stage.time.run(TIMEOUT_MS);
+  assert.equal(read(third), "moved");
+});
+
+test("a served slot is claimed if the source's successor knows of no move", (t) => {
+  const { cutOff, destination, end, read, source, stage, successor, third } = moving();
+  hideRule(t, source);
+  setSlot(source, KEY, "STABLE");
+  cutOff([destination], [source]);
+  assert.equal(end(destination), "OK");
+  source.kill();
+  assert.equal(successor.ask("CLUSTER", "FAILOVER", "TAKEOVER"), "OK");
+  stage.time.run(TIMEOUT_MS);
+  assert.equal(read(third), "moved");
+});
+
+for (const name of ["heir", "successor"] as const) {
+  test(`a move does not wait for the ${name} once that is reset`, () => {
+    const scene = moving();
+    assert.equal(scene[name].ask("CLUSTER", "RESET", "SOFT"), "OK");
+    scene.stage.time.run(TIMEOUT_MS);
+    assert.equal(scene.end(scene.destination), "OK");
+    assert.equal(scene.read(scene.third), "moved");
+  });
+}
+
+/** Two replicas become a shard without slots. */
+function foundShard(stage: Stage, primary: SimServer, replica: SimServer): void {
+  const order = (node: SimServer, ...words: string[]): void => {
+    assert.equal(node.ask("CLUSTER", "REPLICATE", ...words), "OK");
+    stage.time.run(TIMEOUT_MS);
+  };
+  for (const node of [primary, replica]) order(node, "NO", "ONE");
+  order(replica, idOf(primary));
+}
+
+for (const name of ["former", "later"] as const) {
+  for (const kind of ["answers", "cannot be asked"]) {
+    test(`the ${name} primary of an empty shard gets a slot from a source that ${kind}`, (t) => {
+      const { primary: source, servers, stage } = cluster(6);
+      const shard = { former: servers[4]!, later: servers[5]! };
+      const { former, later, [name]: destination } = shard;
+      foundShard(stage, former, later);
+      assert.equal(later.ask("CLUSTER", "FAILOVER", "TAKEOVER"), "OK");
+      stage.time.run(TIMEOUT_MS);
+      migrate("{b}", source, destination);
+      if (kind !== "answers") hideRule(t, source);
+      const heal = stage.cut((a, b) => kind !== "answers" && a === destination && b === source);
+      setSlot(destination, "{b}", "NODE", idOf(destination));
+      stage.time.run(TIMEOUT_MS * 0.6);
+      heal();
+      stage.time.run(2 * TIMEOUT_MS);
+      assert.deepEqual(writersOf(servers, "{b}").map(idOf), [idOf(destination)]);
+      assert.equal(destination.ask("GET", "{b}"), "old");
+    });
+  }
+}
+
+test("a served slot is claimed if its source fails over with no other slot", (t) => {
+  const { primary: destination, servers, stage } = cluster(6);
+  const [source, successor] = [servers[4]!, servers[5]!];
+  foundShard(stage, source, successor);
+  moveSlot("{b}", destination, source);
+  stage.time.run(TIMEOUT_MS);
+  migrate("{b}", source, destination);
+  stage.time.run(50);
+  hideRule(t, source);
+  source.kill();
+  setSlot(destination, "{b}", "NODE", idOf(destination));
+  stage.time.run(3 * TIMEOUT_MS);
+  assert.equal(
+    servers[1]!.ask("GET", "{b}"),
+    `-MOVED ${slotOf("{b}")} ${destination.host}:${PORT}`,
+  );
+  assert.equal(destination.ask("GET", "{b}"), "old");
 });

@@ -140,7 +140,10 @@ export class Ballot {
     const { myself, slots } = this.#view;
     for (let slot = 0; slot < SLOTS; slot++) {
       const owner = hasBit(header.slots, slot) ? slots.ownerOf(slot) : null;
-      if (owner === myself && slots.isFree(slot)) return `this node has released slot ${slot}`;
+      // The other end of a move may claim the slot, and the move cannot end without its successor.
+      const peer = slots.migrating.get(slot) ?? slots.awaited.get(slot);
+      if (owner === myself && slots.isFree(slot) && peer?.shardId !== candidate.shardId)
+        return `this node has released slot ${slot}`;
       if (owner === null || slots.isFree(slot)) continue;
       if (owner.configEpoch > header.configEpoch) {
         // Its failed primary cannot correct it, and no sibling with less data gets a vote.

@@ -70,7 +70,7 @@ export class BusSender {
     const gossip = chooseGossip(this.#view, node);
     const messageFlags =
       (node?.isReplaceable || node?.isSavedAsStopped ? MESSAGE_NO_LEASE : 0) |
-      (node?.isContested ? MESSAGE_CONTESTED : 0) |
+      (node !== null && this.#view.isContested(node) ? MESSAGE_CONTESTED : 0) |
       (node?.mayBeReplaced && this.#claim.replicaOf === "" ? MESSAGE_OPEN_VOTE : 0);
     this.#send(link, { kind, gossip, extensions: this.#extensionsFor(node) }, { messageFlags });
   }

@@ -109,13 +109,18 @@ export class Claims {
     this.#leaveChain();
   }
 
-  /** A replaced primary that claims nothing leaves its released slots to its successor. */
-  #retirePredecessors(successor: ClusterNode): void {
+  /**
+   * A replaced primary that claims nothing leaves its released slots to its successor. A newer
+   * epoch alone replaces no node that only serves imports, whose keys the other node may lack.
+   */
+  #retirePredecessors(successor: ClusterNode, hasTakenSlots = false): void {
     const view = this.#view;
     for (const old of successor.isPrimary ? view.nodes.all : []) {
       const isReplaced =
         old.shardId === successor.shardId && old.configEpoch < successor.configEpoch;
       if (!isReplaced || !old.isVoter || view.slots.claimCount(old) > 0) continue;
+      if (old === view.myself && !hasTakenSlots && old.slotCount === view.slots.awaited.size)
+        continue;
       const isOwn = old === view.myself.speaksFor;
       view.moveSlots(old, successor, "failover");
       if (isOwn) this.#role.follow(successor);
@@ -224,7 +229,7 @@ export class Claims {
     if (this.#hasOnlyGainedBeside(node)) view.moveSlots(myself, null, "heard");
     const mayMove = view.settings.allowReplicaMigration || count === lost.length;
     const isSibling = node.shardId === myself.shardId;
-    if (isSibling) this.#retirePredecessors(node);
+    if (isSibling) this.#retirePredecessors(node, true);
     if (myself.speaksFor !== mine) return;
     // Following another shard would delete the keys too.
     if (((isHandedOver || isSibling) && this.#followSlots(node, mayMove)) || myself.isReplica)

@@ -180,11 +180,6 @@ export class ClusterNode {
     return false;
   }
 
-  /** Another node of its shard may be taking its slots, or has taken them. */
-  get isContested(): boolean {
-    return this.openVotes.size > 0 || !this.isVoter;
-  }
-
   get isPrimary(): boolean {
     return this.is(NODE_PRIMARY);
   }

@@ -117,12 +117,13 @@ export class Releases {
     }
   }
 
-  /** Asks sources without the rule again, since they do not announce a release. */
+  /** Asks again if the peer does not announce a release, or if this node serves the slot already. */
   tick(): void {
     const { awaited } = this.#view.slots;
     for (const slot of this.#ordered.keys()) if (!awaited.has(slot)) this.#ordered.delete(slot);
     for (const [slot, { answer, link, peer }] of this.#questions) {
-      if (peer.hasReleaseRule || answer === null || !("refusal" in answer)) continue;
+      if (answer === null || !("refusal" in answer)) continue;
+      if (peer.hasReleaseRule && !awaited.has(slot)) continue;
       this.#questions.delete(slot);
       if (awaited.has(slot) && this.#ordered.get(slot) !== link) this.#orderRelease(slot, peer);
       this.#ordered.set(slot, link);

@@ -133,10 +133,15 @@ export class SlotMoveNotices {
     return this.#view.shardPeers.filter((node) => confirmed(node) < serial);
   }
 
-  /** Names a replica that must still confirm. One that has failed, or lacks the rule, is skipped. */
+  /** No notice reaches a node that has failed, or that does not follow this one. */
+  #isAbsent(node: ClusterNode): boolean {
+    return hasFailed(node) || node.primary !== this.#view.myself;
+  }
+
+  /** Names a replica that must still confirm. One that is absent, or lacks the rule, is skipped. */
   missing(serial: number): string | null {
     const replica = this.#unconfirmed(serial).find(
-      (node) => !hasFailed(node) && (node.hasReleaseRule || node.heardMs === 0),
+      (node) => !this.#isAbsent(node) && (node.hasReleaseRule || node.heardMs === 0),
     );
     return replica === undefined ? null : `replica ${replica.id} has not confirmed the move`;
   }
@@ -153,7 +158,7 @@ export class SlotMoveNotices {
     if (this.#unconfirmed(serial).length === 0) return null;
     const voters = nodes.all.filter((node) => node.isVoter && node.isWorking);
     if (unheardEpochMs === null) {
-      const isContested = myself.isContested || voters.some(({ contests }) => contests);
+      const isContested = this.#view.isContested(myself) || voters.some(({ contests }) => contests);
       return isContested ? "a replica may have replaced this node" : null;
     }
     for (const node of Number.isFinite(unheardEpochMs) ? voters : [])
@@ -162,7 +167,8 @@ export class SlotMoveNotices {
   }
 
   skipsFailed(serial: number): boolean {
-    return this.#view.myself.isVoter && this.#unconfirmed(serial).some(hasFailed);
+    const isAbsent = (node: ClusterNode): boolean => this.#isAbsent(node);
+    return this.#view.myself.isVoter && this.#unconfirmed(serial).some(isAbsent);
   }
 
   heard(sender: ClusterNode, header: Header, text: string): void {
@@ -314,9 +320,12 @@ export class SlotMoveNotices {
   #followFailovers(): void {
     const { myself, nodes, slots } = this.#view;
     const successorOf = (node: ClusterNode): ClusterNode => {
-      const isHeir = (one: ClusterNode): boolean =>
-        one !== myself && one.isVoter && one.shardId === node.shardId;
-      return node.isVoter ? node : (nodes.all.find(isHeir) ?? node);
+      if (node.isVoter) return node;
+      const shard = nodes.all.filter((one) => one !== myself && one.shardId === node.shardId);
+      // A successor has no slots here if this node serves them all already.
+      const isNewer = (one: ClusterNode): boolean =>
+        one.isPrimary && one.configEpoch > node.configEpoch && (node.isReplica || hasFailed(node));
+      return shard.find((one) => one.isVoter) ?? shard.find(isNewer) ?? node;
     };
     for (const [slot, other] of slots.migrating) slots.setMigrating(slot, successorOf(other));
     for (const [slot, other] of slots.importing) slots.setImporting(slot, successorOf(other));
