@@ -121,7 +121,7 @@ test("a winner that was just cut off stops serving as soon as it compares copies
   );
   world.mustSoon("it misses the majority", () => !view.isOk, 20_000);
   world.heal();
-  world.mustSoon("it is back", () => view.isOk, 20_000);
+  world.mustSoon("it is back", () => view.isOk && view.myself.primary!.outbound !== null, 20_000);
   d.must((run) => run.failover("default"));
   world.mustSoon("it takes over", () => view.myself.isPrimary, 1000);
   assert.ok(view.isOk);

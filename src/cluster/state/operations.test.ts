@@ -33,6 +33,8 @@ const CASES: readonly Case[] = [
   ["SETSLOT 99 IMPORTING <other>", (run, { other }) => run.openSlot(99, "importing", other)],
   [`SETSLOT 5 NODE ${UNKNOWN}`, (run) => run.giveSlot(5, UNKNOWN, 0)],
   ["SETSLOT 5 STABLE", (run) => run.closeSlot(5)],
+  // The end of an import is no operation: see `releases.ts`.
+  ["SETSLOT 99 STABLE", (run) => run.closeSlot(99)],
   ["SETSLOT 99 NODE <me>", (run, { me }) => run.giveSlot(99, me, 0)],
   ["SETSLOT 98 NODE <other>", (run, { other }) => run.giveSlot(98, other, 0)],
   ["MEET 1.2.3 7000", (run) => run.meet("1.2.3", 7000, 17_000)],

@@ -389,6 +389,10 @@ export class SimNode implements ClusterHost {
     this.#later(then);
   }
 
+  whenRerouted(then: () => void): void {
+    this.#later(then);
+  }
+
   #later(step: () => void): void {
     const run = this.#run;
     this.world.after(0, () => run === this.#run && this.state.enter(step));
