@@ -45,8 +45,11 @@ const STATEFUL =
 
 const INQUIRY = /^(?:ping|echo|time|info|role)$/;
 const WITHOUT_KEYS = /^(?:ping|echo|time|role|publish|multi|exec)$/;
-/** Patterns, indexes and compaction rules lead to further keys. */
-const REACHES_FURTHER = /^(?:sort|migrate$|ft\.|ts\.)/;
+/**
+ * Patterns, indexes and compaction rules lead to further keys. Redis's JSON.MGET declares only its
+ * first.
+ */
+const REACHES_FURTHER = /^(?:sort|migrate$|ft\.|ts\.|json\.mget$)/;
 
 /** For a server that does not tell. */
 const BLOCKING = /^b(?:[lr]pop|lmove|rpoplpush|[lz]mpop|zpopm(?:in|ax))$/;
@@ -227,7 +230,8 @@ export class CommandInfo {
       keySpecs.push({ index: stringOf(first), lastkey: String(lastkey), keystep: stringOf(step) });
     }
     const marks = new Set([...itemsOf(flags), ...itemsOf(categories)].map(stringOf));
-    const info = infoOf(name, marks, keySpecs);
+    let info = infoOf(name, marks, keySpecs);
+    if (specs === undefined && marks.has("movablekeys")) info = { ...info, namesAllKeys: false };
     this.#byName.set(name, info);
     if (itemsOf(subcommands).length === 0 && !this.#containers.has(name))
       this.#plain.set(name.toUpperCase(), info);
