@@ -95,3 +95,32 @@ test("a pop waits on through a restart, and other clients are told nothing", asy
   await refused;
   assert.deepEqual(received, []);
 });
+
+test("a restart fails no call of a function on another thread", async (t) => {
+  const { client, port, restart } = await stage(t, "tcp");
+  const body = "calls = calls + 1 return redis.call('INCR', keys[1])";
+  const library = `local calls = 0 redis.register_function('count', function(keys) ${body} end)`;
+  await client.callAny("FUNCTION", "LOAD", `#!lua name=counter\n${library}`);
+  const callers = await Promise.all(
+    Array.from({ length: 8 }, () => ClusterClient.connect({ port })),
+  );
+  t.after(() => {
+    for (const caller of callers) caller.close();
+  });
+  let isOver = false;
+  const counts = callers.map(() => 0);
+  const counting = callers.map(async (caller, i) => {
+    while (!isOver) assert.equal(await caller.callAny("FCALL", "count", 1, `n${i}`), ++counts[i]!);
+  });
+  const ended = Promise.race(counting).finally(() => (isOver = true));
+  const restarts = async (): Promise<void> => {
+    for (let round = 0; round < 3 && !isOver; round++) {
+      const before = [...counts];
+      await eventually(() => isOver || counts.every((count, i) => count > before[i]! + 20));
+      await restart();
+    }
+  };
+  const all = [restarts().finally(() => (isOver = true)), ended, ...counting];
+  await Promise.allSettled(all);
+  await Promise.all(all);
+});

@@ -36,6 +36,7 @@ import { type InputOwner, SessionInput } from "./input.ts";
 import {
   closeAfterReplies,
   closeAfterRequests,
+  closeAtUnrunRequest,
   closeKilled,
   closeNow,
   type EndingSession,
@@ -527,6 +528,11 @@ export class ClientSession
 
   end(): void {
     closeAfterRequests(this);
+  }
+
+  /** Like `end`, for a session whose waiting request has had no effect, and never will. */
+  endUnrun(): void {
+    closeAtUnrunRequest(this);
   }
 
   reset(): void {

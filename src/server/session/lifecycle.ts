@@ -121,6 +121,12 @@ export function closeAfterRequests(session: EndingSession): void {
   if (!session.isRunning) turnDone(session);
 }
 
+export function closeAtUnrunRequest(session: EndingSession): void {
+  if (session.phase === "linkGone") finish(session);
+  else if (!session.isClosing) dismiss(session);
+  turnDone(session);
+}
+
 /** Runs nothing more, and closes the link once the replies so far are sent. */
 export function closeAfterReplies(session: EndingSession): void {
   if (session.phase === "linkGone") closeNow(session);

@@ -66,9 +66,10 @@ export type AnswerHead = {
   readonly ticket: number;
   /**
    * "closed": a connection of that thread would have been closed without a reply, as over its
-   * output limit. "unconfirmed": likewise, since its writes may not last.
+   * output limit. "unconfirmed": likewise, since its writes may not last. "not run": the server
+   * is shutting down.
    */
-  readonly end: "replied" | "replied last" | "closed" | "unconfirmed";
+  readonly end: "replied" | "replied last" | "closed" | "unconfirmed" | "not run";
   readonly settings: Settings;
   /** The user that the transaction has logged in as, and those for which a login failed. */
   readonly login: string | null;

@@ -94,6 +94,8 @@ export class ForwardedSession implements CollectingOwner, Session {
   private end: AnswerHead["end"] = "replied";
   private loggedInAs: string | null = null;
   private isRunning = false;
+  /** Of the last attempt. */
+  private outcome: Outcome = AGAIN;
   /** A command of the transaction has put its reply off. */
   private isReplyLate = false;
 
@@ -111,6 +113,7 @@ export class ForwardedSession implements CollectingOwner, Session {
   resume(): void {
     const { host, server } = this;
     const { dispatcher } = host;
+    if (this.end === "not run") return;
     if (server.controlLog.isBehind()) server.controlLog.take();
     const { user: name } = this.call.head;
     const user = name === null ? APPLICATION : server.services.users.find(name);
@@ -124,8 +127,9 @@ export class ForwardedSession implements CollectingOwner, Session {
     this.isRunning = host.isInTurn = true;
     dispatcher.readClock();
     dispatcher.setSlowPath(true);
-    let outcome: Outcome = AGAIN;
-    while (outcome === AGAIN) outcome = dispatcher.execute(this, this.args, server.reply);
+    do this.outcome = dispatcher.execute(this, this.args, server.reply);
+    while (this.outcome === AGAIN);
+    const { outcome } = this;
     dispatcher.setSlowPath(false);
     this.isRunning = host.isInTurn = false;
     this.totals[2] += dispatcher.count();
@@ -135,6 +139,13 @@ export class ForwardedSession implements CollectingOwner, Session {
     if (outcome === POSTPONED) host.pause.add({ waits: { endPostponed: () => this.resume() } });
     host.events.take();
     if (host.hasDue) host.sendDue();
+  }
+
+  /** The server is shutting down, so a call that waits for the end of a pause will never run. */
+  giveUpIfPostponed(): void {
+    if (this.outcome !== POSTPONED) return;
+    this.end = "not run";
+    this.collected([]);
   }
 
   private enter(): void {

@@ -39,6 +39,7 @@ const MINUS = 45;
 const COPIES = 3;
 /** At a shutdown, the first thread may exit without an answer. */
 const ENDING_MS = 1000;
+const NOT_RUN = "MISCONF The function has not run, since its thread is ending";
 const UNCONFIRMED = "MISCONF The function may have run, and its writes may be lost";
 
 export type LibraryCallsHost = ForwardedHost & {
@@ -175,6 +176,10 @@ export class LibraryCalls implements LibraryThread {
     const { body, head } = unpackMessage<AnswerHead>(bytes);
     const call = this.sent.get(head.id);
     if (call?.ticket !== head.ticket) return;
+    if (head.end === "not run") {
+      this.dismiss(call);
+      return;
+    }
     if (head.end === "closed" || head.end === "unconfirmed") {
       this.lose(call, head.end === "unconfirmed");
       return;
@@ -252,7 +257,22 @@ export class LibraryCalls implements LibraryThread {
     if (call !== undefined && this.withdraw(call)) this.sent.delete(id);
   }
 
+  /** Ends a call that will never run, and with it the client's connection. */
+  private dismiss(call: SentCall): void {
+    const client = this.host.sessions.get(call.session.id);
+    if (client === undefined) this.finish(call, (reply) => reply.error(NOT_RUN));
+    else {
+      this.sent.delete(client.id);
+      client.endUnrun();
+    }
+  }
+
   end(): void {
+    for (const session of [...this.taken.values()]) session.giveUpIfPostponed();
+    // The caller may be in the middle of the request that it has just sent.
+    this.parts.soon(() => {
+      for (const call of [...this.sent.values()]) if (this.withdraw(call)) this.dismiss(call);
+    });
     if (this.isWaiting) this.loseAllAfter(ENDING_MS);
   }
 
