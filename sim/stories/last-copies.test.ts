@@ -157,7 +157,7 @@ test("no move deletes stray keys", async () => {
   const reshard = (): Promise<string> => verb("reshard", "--to", address, "--slots", `${SLOT}`);
   assert.match(await reshard(), /cluster fix/);
   assert.match(await verb("remove", address), /cluster fix/);
-  await verb("fix");
+  await verb("fix", "--strays", "gather");
   await reshard();
   assert.equal(holder.ask("GET", "{b}"), "old");
 });
