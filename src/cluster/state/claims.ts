@@ -50,6 +50,8 @@ export class Claims {
   heard(sender: ClusterNode, header: Header, link: BusLink, corrects = true): void {
     const view = this.#view;
     const { configEpoch, replicaOf } = header;
+    sender.claimsNothing =
+      replicaOf === "" && sender.slotCount === 0 && !header.slots.some(Boolean);
     if (replicaOf === "" && sender.isPrimary && configEpoch < sender.configEpoch) {
       // The message is late, or the sender's file has lost its epoch.
       if (link.isInbound) this.#busSender.correct(sender, sender);

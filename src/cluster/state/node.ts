@@ -91,6 +91,8 @@ export class ClusterNode {
   deniesLease = false;
   /** Likewise, it said that it voted for such a replica, and does not know the outcome. */
   hasOpenVote = false;
+  /** Its last header was that of a primary without slots. */
+  claimsNothing = false;
   /** Its last answer had `MESSAGE_CONTESTED`. */
   contests = false;
   /** When its last message of any kind arrived. */

@@ -133,9 +133,12 @@ export class SlotMoveNotices {
     return this.#view.shardPeers.filter((node) => confirmed(node) < serial);
   }
 
-  /** No notice reaches a node that has failed, or that does not follow this one. */
+  /**
+   * No notice reaches a node that has failed, or that will not follow this one. A replaced primary
+   * that still claims slots will follow, and could act for the shard until then.
+   */
   #isAbsent(node: ClusterNode): boolean {
-    return hasFailed(node) || node.primary !== this.#view.myself;
+    return hasFailed(node) || node.speaksFor.claimsNothing;
   }
 
   /** Names a replica that must still confirm. One that is absent, or lacks the rule, is skipped. */
