@@ -4,9 +4,8 @@
  *
  *     destination                          source
  *     "may I claim it?"  ───────────────▶  counts its keys, stops claiming the slot, saves that,
- *                                          and waits until its replicas have saved it too
- *     waits for its own replicas,  ◀─────  "yes", under the epoch of the release
- *     and claims above that epoch
+ *     waits for its own replicas           and waits until its replicas have saved it too
+ *     claims above that epoch  ◀─────────  "yes", under the epoch of the release
  *
  * The source lists the slot and answers ASK until it hears the claim. To take a release back, it
  * asks the same question, and the destination says yes only if it is not importing. A question
@@ -39,8 +38,9 @@ type Question = Asked & {
   readonly peer: ClusterNode;
   /** Null until it is sent. */
   link: BusLink | null;
-  /** A yes has no refusal. `notice`: see `SlotMoveNotices.ask`. */
-  answer: { readonly refusal: string } | { readonly epoch: number; notice: number | null } | null;
+  answer: { readonly refusal: string } | { readonly epoch: number } | null;
+  /** See `SlotMoveNotices.ask`. */
+  notice?: number;
 };
 
 type Wait = {
@@ -100,7 +100,7 @@ export class Releases {
     const question = this.#questions.get(slot);
     if (found[1] === "question") this.#answers.asked(sender, { serial, slot });
     else if (question?.serial === serial && question.peer === sender)
-      question.answer = refusal === "" ? { epoch: configEpoch, notice: null } : { refusal };
+      question.answer = refusal === "" ? { epoch: configEpoch } : { refusal };
   }
 
   /** A node has answered a ping on this link. */
@@ -113,7 +113,7 @@ export class Releases {
       question.answer =
         hasBit(slots, question.slot) && !isSibling
           ? { refusal: "it still claims the slot" }
-          : { epoch: configEpoch, notice: null };
+          : { epoch: configEpoch };
     }
   }
 
@@ -191,12 +191,14 @@ export class Releases {
       this.#role.claim(false);
       this.#file.persistMove(() => {});
     }
-    const { answer } = this.#ask(slot, peer);
+    const question = this.#ask(slot, peer);
+    const { answer } = question;
+    if (!cannotAsk && slots.importing.has(slot)) question.notice ??= this.#notices.ask();
     if (answer === null) return `node ${peer.id} has not answered`;
     if ("refusal" in answer) return `node ${peer.id} refuses: ${answer.refusal}`;
     if (slots.migrating.has(slot) && !(waitsTo("claim") && slots.isReleased(slot))) return "";
-    answer.notice ??= this.#notices.ask();
-    return this.#notices.obstacle(answer.notice) ?? this.#claim(slot, answer.epoch);
+    question.notice ??= this.#notices.ask();
+    return this.#notices.obstacle(question.notice) ?? this.#claim(slot, answer.epoch);
   }
 
   #ask(slot: number, peer: ClusterNode): Question {
