@@ -97,7 +97,7 @@ test("planted: a reply that does not wait for the file", async (t) => {
   await assertFound(t, "journal", 2, /is lost/);
 });
 
-for (const [world, seed] of Object.entries({ "cluster-storm": 18, "quorum-storm": 27 })) {
+for (const [world, seed] of Object.entries({ "cluster-storm": 5, "quorum-storm": 27 })) {
   test(`planted: a loader that empties the incremental AOF, in ${world}`, async (t) => {
     const { load } = AppendOnly.prototype;
     plant(t, AppendOnly.prototype, "load", function (this: AppendOnly, done: Done) {
@@ -186,7 +186,7 @@ test("planted: members that do not compare their data", async (t) => {
 
 test("planted: a replica that drops what a slow read has held up", async (t) => {
   plant(t, StreamApplier.prototype, "whenApplied", (done: () => void) => done());
-  await assertFound(t, "cluster", 84, /is lost/);
+  await assertFound(t, "cluster", 11, /is lost/);
 });
 
 test("planted: a flush that ends the snapshot under way", async (t) => {
@@ -210,7 +210,7 @@ test("planted: a write command whose keys count as read", async (t) => {
 
 for (const [mode, seed] of Object.entries({
   replication: 1,
-  cluster: 19,
+  cluster: 3,
   quorum: 19,
   scopes: 26,
 })) {
@@ -243,7 +243,7 @@ test("planted: a commit that does not wait for the synchronous replicas", async 
 
 test("planted: a lease that outlasts a sleep", async (t) => {
   plant(t, SleepWatch.prototype, "measureApart", () => 1e15);
-  await assertFound(t, "cluster-restarts", 8, /two writers/);
+  await assertFound(t, "cluster-restarts", 10, /two writers/);
 });
 
 test("planted: an empty member that is ready", async (t) => {
@@ -295,7 +295,7 @@ test("planted: a stop that bars copies which lack no write", async (t) => {
     generation,
     offset: 2 ** 40,
   }));
-  await assertFound(t, "cluster-stops", 40, /nobody serves/);
+  await assertFound(t, "cluster-stops", 2, /nobody serves/);
 });
 
 test("planted: a vote that is sent before it is saved", async (t) => {
