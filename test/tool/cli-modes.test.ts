@@ -44,6 +44,9 @@ test("--pipe fails on input that is damaged or cut short", async () => {
     `${damaged.code} ${damaged.stderr}`,
     /^1 .*closed the connection .* protocol error/s,
   );
+  const unbalanced = await cli("--pipe", 'PING\nPING\nECHO "open\n');
+  assert.match(unbalanced.stderr, /^ERR Protocol error: unbalanced quotes/);
+  assert.match(unbalanced.stdout, /errors: 1, replies: 3\n$/);
   const short = await cli("--pipe --pipe-timeout 1", "*2\r\n$4\r\nECHO\r\n$9999\r\nab");
   assert.match(`${short.code} ${short.stderr}`, /^1 No replies for 1 seconds/);
 });

@@ -39,9 +39,9 @@ export async function pipe(
     await connection.sendBytes(chunk);
   }
   if (connection.isOpen) {
-    // The input may end without a line break.
-    await connection.sendBytes(Buffer.from("\r\n"));
-    connection.send(["ECHO", mark]);
+    // The input may end without a line break. A second write would fail if the server has closed.
+    const echo = `*2\r\n$4\r\nECHO\r\n$${mark.length}\r\n${mark}\r\n`;
+    await connection.sendBytes(Buffer.from(`\r\n${echo}`));
     terminal.print("All data transferred. Waiting for the last reply...\n");
   }
   const stopTicks = repeat(1000, () => {
