@@ -19,15 +19,13 @@ import { BIG_ARGUMENT_BYTES } from "../../limits.ts";
 import { RequestText } from "../../protocol/request-text.ts";
 import type { AcrossScopes } from "./across-scopes.ts";
 import { requestNames } from "./request-names.ts";
-import { ASIDE, GROUP, OWN, type RingWriter, SELECTS } from "./ring.ts";
+import { ASIDE, COUNT_BYTES, GROUP, OWN, PIECE_BYTES, type RingWriter, SELECTS } from "./ring.ts";
 
 export const MULTI: Uint8Array = latin1Bytes("*1\r\n$5\r\nMULTI\r\n");
 const EXEC: Uint8Array = latin1Bytes("*1\r\n$4\r\nEXEC\r\n");
 /** Room for MULTI in front of the commands, which begin at a multiple of 8. */
 const COMMANDS_AT = 16;
 const NOT_KNOWN = -2;
-/** The length of the RESP array header, such as `*3\r\n`, for up to nine words. */
-const COUNT_BYTES = 4;
 /** The maximum RESP framing overhead of an argument. */
 const WORD_BYTES = 16;
 
@@ -59,6 +57,11 @@ export type WriterHost = {
   /** With `isOwnOnly`: a client's FLUSHDB has run. FLUSHALL notifies persistence directly. */
   flushed(): void;
 };
+
+/** The size of a bulk string of fewer than 100 bytes. */
+function bulkBytesOf(length: number): number {
+  return length + (length > 9 ? 7 : 6);
+}
 
 export class JournalWriter implements Effects {
   isMuted = false;
@@ -180,7 +183,7 @@ export class JournalWriter implements Effects {
     const { bytes, length, view } = text;
     if (this.isOfPrimary) return;
     const kind = this.isOwnOnly ? OWN : flags;
-    if (this.ring.append(bytes, view, start, length, db, slot, kind)) this.host.wake();
+    if (this.ring.append(bytes, view, start, length, db, kind)) this.host.wake();
     this.sent(slot, flags);
   }
 
@@ -193,10 +196,10 @@ export class JournalWriter implements Effects {
     const { buffer, count, view } = args;
     if (!args.isScanned || count > 9) return false;
     const name = this.names[command]!;
-    const nameAt = args.end[0]! + 2 - name.length;
-    for (let i = name.length - 3; i >= 0; i--) if (buffer[nameAt + i] !== name[i]) return false;
+    const start = args.end[0]! + 2 - name.length - COUNT_BYTES;
     const end = args.end[count - 1]! + 2;
-    if (this.ring.append(buffer, view, nameAt - COUNT_BYTES, end, db, slot)) this.host.wake();
+    if (name.length !== bulkBytesOf(args.length(0)) || end - start > PIECE_BYTES) return false;
+    if (this.ring.appendRequest(buffer, view, start, end, db, name)) this.host.wake();
     this.sent(slot, 0);
     return true;
   }
@@ -342,8 +345,7 @@ export class JournalWriter implements Effects {
     this.parts = [];
     if (this.isOfPrimary) return;
     const parts = [head!.subarray(start), ...rest];
-    if (this.ring.adopt(parts, this.first, this.slot, this.isOwnOnly ? OWN : flags))
-      this.host.wake();
+    if (this.ring.adopt(parts, this.first, this.isOwnOnly ? OWN : flags)) this.host.wake();
     this.sent(this.slot, flags);
   }
 }

@@ -11,7 +11,7 @@ test("writes that come during a commit wake the journal once, when that commit r
   const point = new RingCommitPoint(writer, { wait() {}, now: () => 0 }, host);
   const bytes = new Uint8Array(8);
   const write = (): boolean => {
-    writer.append(bytes, new DataView(bytes.buffer), 0, bytes.length, 0, 0);
+    writer.append(bytes, new DataView(bytes.buffer), 0, bytes.length, 0);
     return point.request(point.tail, false);
   };
   const readAll = (): number => {

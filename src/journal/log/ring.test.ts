@@ -10,7 +10,7 @@ const PLACES = [0, 32, 33];
 
 function append(writer: RingWriter, number: number, length: number) {
   const bytes = new Uint8Array(length).fill(number & 0xff);
-  writer.append(bytes, new DataView(bytes.buffer), 0, length, 0, number);
+  writer.append(bytes, new DataView(bytes.buffer), 0, length, number);
 }
 
 /** The numbers of the entries that are there, each checked against its bytes. */
@@ -18,8 +18,8 @@ function drain(reader: RingReader) {
   const numbers: number[] = [];
   while (reader.read()) {
     const bytes = reader.source.subarray(reader.start, reader.end);
-    assert.ok(bytes.every((byte) => byte === (reader.slot & 0xff)));
-    numbers.push(reader.slot);
+    assert.ok(bytes.every((byte) => byte === (reader.database & 0xff)));
+    numbers.push(reader.database);
     reader.drop();
   }
   reader.release();
@@ -86,9 +86,44 @@ test("entries that wait for room do not change with the Buffer that they came fr
   const [writer, reader] = [new RingWriter(ring, 0), new RingReader(ring)];
   const buffer = Buffer.alloc(70_000);
   for (const [number, length] of [60_000, 60_000, 60_000, 70_000].entries())
-    writer.append(buffer.fill(number), new DataView(buffer.buffer), 0, length, 0, number);
+    writer.append(buffer.fill(number), new DataView(buffer.buffer), 0, length, number);
   buffer.fill(255);
   assert.deepEqual(drain(reader), [0, 1]);
   assert.equal(writer.flush(), true);
   assert.deepEqual(drain(reader), [2, 3, 3]);
+});
+
+test(`requests share an entry only up to a place that somebody knows (${seedText(SEED)})`, () => {
+  const random = new Random(SEED);
+  const ring = makeRing(UNITS);
+  const [writer, reader] = [new RingWriter(ring, 0, undefined, true), new RingReader(ring)];
+  const name = Buffer.from("$3\r\nSET\r\n");
+  const [written, read] = [
+    ["", ""],
+    ["", ""],
+  ] as [string[], string[]];
+  const known = new Set<number>();
+  let [requests, entries] = [0, 0];
+  const take = () => {
+    for (; reader.read(); entries++) {
+      read[reader.database] += Buffer.from(reader.source.subarray(reader.start, reader.end));
+      reader.drop();
+      known.delete(reader.next);
+    }
+    reader.release();
+  };
+  for (; requests < 20_000; requests++) {
+    const value = "v".repeat(random.below(random.chance(0.05) ? 9000 : 30));
+    const text = `*2\r\n$3\r\nset\r\n$${value.length}\r\n${value}\r\n`;
+    const [bytes, database] = [new Uint8Array(Buffer.from(text)), Number(random.chance(0.1))];
+    writer.appendRequest(bytes, new DataView(bytes.buffer), 0, bytes.length, database, name);
+    written[database] += text.replace("set", "SET");
+    if (random.chance(0.1) && !reader.isEmpty) known.add(writer.tail);
+    if (random.chance(0.002)) take();
+    writer.flush();
+  }
+  for (take(); writer.isWaiting; take()) writer.flush();
+  assert.deepEqual(read, written);
+  assert.equal(known.size, 0);
+  assert.ok(entries < requests * 0.75);
 });

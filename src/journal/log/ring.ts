@@ -4,6 +4,7 @@
  * 8-byte units.
  *
  *   word 0    TAIL: where the next entry begins
+ *   word 1    with one thread, the index of the last entry while further requests may join it
  *   word 32   HEAD: up to here everything was read, and is zero again
  *   word 33   COMMITTED: writes before this place may be acknowledged
  *   word 34   1 once the journal has ended, after which nothing waits for it
@@ -17,12 +18,15 @@
  *   then      the ring, and after it room for an entry that begins at its end
  *   last      with several threads, the shared log (`shared-log.ts`)
  *
- * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; i32
- * slot + 1, or 0; then the bytes, padded to 8. The first word is written last.
+ * An entry is one or more pieces: i32 length (17 bits), flags, database (11 bits), never 0; an
+ * unused i32; then the bytes, padded to 8. The first word is written last.
  *
  * A thread reserves a place with one atomic add while it holds the changed key's lock, so a key's
  * entries are in the order of its changes. Reserving never fails or waits: if there is no room yet,
  * the thread keeps the entry and copies it in later.
+ *
+ * With one thread, consecutive requests share an entry until its end is known as a place, which
+ * takes `tail` or `read`.
  */
 
 import { assert } from "../../base/assert.ts";
@@ -33,6 +37,7 @@ import { SLOTS } from "../../limits.ts";
 import type { Waiting as Sleeper } from "../../memory/lock.ts";
 
 const TAIL = 0;
+const OPEN = 1;
 const HEAD = 32;
 const COMMITTED = 33;
 const ENDED = 34;
@@ -52,6 +57,11 @@ export const RING_UNITS: number = 1 << 19;
 
 /** Above this many units, `fill` is faster than a loop. */
 const FILLED_FROM = 64;
+
+/** An entry takes no further request beyond this size. */
+const JOINED_BYTES_MAX = 4096;
+/** The length of a request's first line, if it has fewer than ten words. */
+export const COUNT_BYTES = 4;
 
 const LENGTH_MASK = 0x1ffff;
 /** The entry goes on in the next piece. */
@@ -109,7 +119,13 @@ class RingEnd {
 
   /** The current end of the stream, after all entries so far. */
   get tail(): number {
+    this.closeEntry();
     return Atomics.load(this.words, TAIL);
+  }
+
+  /** It writes only if it must, since other threads may share the cache line. */
+  protected closeEntry(): void {
+    if (this.words[OPEN] !== 0) this.words[OPEN] = 0;
   }
 
   /** The place after the last change that was passed to `noteChange`. */
@@ -134,7 +150,7 @@ class RingEnd {
 }
 
 /** A piece that has reserved its place and is waiting for room. */
-type Waiting = { place: number; about: number; slot: number; bytes: Uint8Array };
+type Waiting = { place: number; about: number; bytes: Uint8Array };
 
 /** A piece's size in the ring, with its head. */
 function unitsOf(length: number): number {
@@ -179,42 +195,85 @@ export class RingWriter extends RingEnd {
     start: number,
     end: number,
     database: number,
-    slot: number,
     flags = 0,
   ): boolean {
     const about = flags | (database << DATABASE_SHIFT);
     const length = end - start;
-    if (length > PIECE_BYTES) return this.adopt([copyOf(bytes, start, end)], database, slot, flags);
-    const units = unitsOf(length);
-    const { isAlone, words } = this;
-    const place = isAlone ? words[TAIL]! : Atomics.add(words, TAIL, units);
-    if (isAlone) words[TAIL] = place + units;
-    if (this.hasRoom(place, units)) this.put(place, about, slot, bytes, view, start, length);
-    else this.waiting.push({ place, about, slot, bytes: copyOf(bytes, start, end) });
+    if (length > PIECE_BYTES) return this.adopt([copyOf(bytes, start, end)], database, flags);
+    const place = this.reserve(unitsOf(length));
+    if (this.hasRoom(place, unitsOf(length))) this.put(place, about, bytes, view, start, length);
+    else this.waiting.push({ place, about, bytes: copyOf(bytes, start, end) });
+    return this.wakesReader();
+  }
+
+  /**
+   * Like `append`, for a request of fewer than ten words and at most PIECE_BYTES. `name` replaces its
+   * first word, and must be a bulk string of the same length.
+   */
+  appendRequest(
+    bytes: Uint8Array,
+    view: DataView,
+    start: number,
+    end: number,
+    database: number,
+    name: Uint8Array,
+  ): boolean {
+    const { u8, words } = this;
+    const about = database << DATABASE_SHIFT;
+    const length = end - start;
+    const open = words[OPEN]!;
+    // An entry of another database seems too long.
+    const openBytes = open === 0 ? JOINED_BYTES_MAX : words[open]! ^ about;
+    const more = unitsOf(openBytes + length) - unitsOf(openBytes);
+    const joins = openBytes + length <= JOINED_BYTES_MAX && this.hasRoom(words[TAIL]!, more);
+    const before = joins ? openBytes : 0;
+    const units = joins ? more : unitsOf(length);
+    const place = this.reserve(units);
+    if (this.hasRoom(place, units)) {
+      const at = joins ? open : this.at(place);
+      const to = ((at + 2) << 2) + before;
+      copyBytes(u8, this.view, to, bytes, view, start, length);
+      for (let i = 4; i < name.length - 2; i++) u8[to + COUNT_BYTES + i] = name[i]!;
+      this.publish(at, about | (before + length));
+      if (this.isAlone) words[OPEN] = at;
+    } else {
+      const copy = copyOf(bytes, start, end);
+      copy.set(name, COUNT_BYTES);
+      this.waiting.push({ place, about, bytes: copy });
+    }
     return this.wakesReader();
   }
 
   /** Like `append`, for an entry without bytes. Its flag keeps the first word from being 0. */
   appendEmpty(): boolean {
-    return this.append(this.u8, this.view, 0, 0, 0, -1, ASIDE);
+    return this.append(this.u8, this.view, 0, 0, 0, ASIDE);
   }
 
   /** Like `append`, for an entry in parts that the caller will not change. They are not copied. */
-  adopt(parts: readonly Uint8Array[], database: number, slot: number, flags: number): boolean {
+  adopt(parts: readonly Uint8Array[], database: number, flags: number): boolean {
     const about = flags | (database << DATABASE_SHIFT);
     const pieces: Uint8Array[] = [];
     for (const part of parts)
       for (let at = 0; at < part.length; at += PIECE_BYTES)
         pieces.push(part.subarray(at, at + PIECE_BYTES));
     const units = pieces.reduce((sum, { length }) => sum + unitsOf(length), 0);
-    let place = Atomics.add(this.words, TAIL, units);
+    let place = this.reserve(units);
     for (const [n, bytes] of pieces.entries()) {
       const flag = n < pieces.length - 1 ? MORE : 0;
-      this.waiting.push({ place, about: about | flag, slot, bytes });
+      this.waiting.push({ place, about: about | flag, bytes });
       place = (place + unitsOf(bytes.length)) | 0;
     }
     this.flush();
     return this.wakesReader();
+  }
+
+  private reserve(units: number): number {
+    const { words } = this;
+    if (!this.isAlone) return Atomics.add(words, TAIL, units);
+    const place = words[TAIL]!;
+    words[TAIL] = place + units;
+    words[OPEN] = 0;
+    return place;
   }
 
   private wakesReader(): boolean {
@@ -236,7 +295,6 @@ export class RingWriter extends RingEnd {
   private put(
     place: number,
     about: number,
-    slot: number,
     bytes: Uint8Array,
     view: DataView,
     start: number,
@@ -244,19 +302,22 @@ export class RingWriter extends RingEnd {
   ): void {
     const at = this.at(place);
     copyBytes(this.u8, this.view, (at + 2) << 2, bytes, view, start, length);
-    this.words[at + 1] = slot + 1;
-    if (this.isAlone) this.words[at] = about | length;
-    else Atomics.store(this.words, at, about | length);
+    this.publish(at, about | length);
+  }
+
+  private publish(at: number, firstWord: number): void {
+    if (this.isAlone) this.words[at] = firstWord;
+    else Atomics.store(this.words, at, firstWord);
   }
 
   /** Copies waiting pieces into the ring while there is room. False if any remain. */
   flush(): boolean {
     const { waiting } = this;
     let done = 0;
-    for (const { place, about, slot, bytes } of waiting) {
+    for (const { place, about, bytes } of waiting) {
       if (!this.hasRoom(place, unitsOf(bytes.length))) break;
       const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-      this.put(place, about, slot, bytes, view, 0, bytes.length);
+      this.put(place, about, bytes, view, 0, bytes.length);
       this.budget.dropped(bytes.length);
       done++;
     }
@@ -331,8 +392,6 @@ export class RingReader extends RingEnd {
   start = 0;
   end = 0;
   database = 0;
-  /** -1: the entry is about several slots, or none. */
-  slot = 0;
   /** MORE, SELECTS, ASIDE and GROUP. */
   flags = 0;
   private readonly doubles: Float64Array;
@@ -371,6 +430,7 @@ export class RingReader extends RingEnd {
 
   /** Reads the next piece; false if it is not there yet. */
   read(): boolean {
+    this.closeEntry();
     const at = this.at(this.place);
     const about = Atomics.load(this.words, at);
     if (about === 0) return false;
@@ -379,7 +439,6 @@ export class RingReader extends RingEnd {
     this.end = this.start + length;
     this.database = (about >>> DATABASE_SHIFT) & DATABASE_MASK;
     this.flags = about & (MORE | SELECTS | ASIDE | GROUP);
-    this.slot = this.words[at + 1]! - 1;
     return true;
   }
 
