@@ -114,3 +114,10 @@ export function instanceFor(source: Uint8Array): KernelInstance {
   }
   return chunk.instance;
 }
+
+/** Null unless WebAssembly runs in place on `source`. */
+export function inPlaceInstance(source: Uint8Array): KernelInstance | null {
+  if ((chunks.get(source)?.thread ?? -1) < 0) return null;
+  const instance = instanceFor(source);
+  return instance.run.prefetchTables === undefined ? null : instance;
+}

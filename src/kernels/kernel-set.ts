@@ -40,6 +40,17 @@ export type KernelSet = RowKernels & {
     scale: number,
     limit: number,
   ): number;
+  /**
+   * Its twin is in `structures/table-prefetch.ts`, since that needs no scratch space and reaches all
+   * chunks. `firstUnit` is the pointer to the start of this memory.
+   */
+  prefetchTables?(
+    rows: number,
+    count: number,
+    capacities: number,
+    firstUnit: number,
+    units: number,
+  ): number;
   clear(at: number, bytes: number): void;
   countBits(at: number, bytes: number): number;
   /** How many bytes at the start are `byte`. */

@@ -26,7 +26,7 @@ const registersAt = (bytes: Buffer, at: number): number => {
   return at;
 };
 
-const CALLS: Record<keyof KernelSet, Call> = {
+const CALLS: Record<Exclude<keyof KernelSet, "prefetchTables">, Call> = {
   clear: (random, _, a) => [a, random.below(300)],
   countBits: (random, _, a) => [a, random.below(1000)],
   countLeading: (random, bytes, a) => {

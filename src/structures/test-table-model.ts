@@ -35,6 +35,8 @@ class StubbedSegments extends Segments {
 
 export type Entry = { p: number; seconds: number };
 
+type Memory = Pick<PoolHost, "makeWasmMemory"> & { readonly chunkBytes: number };
+
 const VALUE_BYTES = 11;
 
 export class TableModel {
@@ -44,9 +46,10 @@ export class TableModel {
   /** The root is in the middle one. */
   readonly cells: Int32Array = new Int32Array(3);
 
-  constructor(stub: HashStub, checked: boolean) {
-    const [host] = poolHosts(1) as [PoolHost];
-    this.heap = new RefusingHeap(newControl(1, 16 * MIB), host, checked);
+  constructor(stub: HashStub, checked: boolean, memory: Memory = { chunkBytes: 16 * MIB }) {
+    const { chunkBytes, ...makers } = memory;
+    const host = { ...poolHosts(1)[0]!, ...makers };
+    this.heap = new RefusingHeap(newControl(1, chunkBytes), host, checked);
     const segments = new StubbedSegments(this.heap);
     segments.stub = stub;
     this.table = new Table(this.heap, segments);
