@@ -114,9 +114,19 @@ export type Link = {
   readonly descriptor: number;
 };
 
+export const NO_PART = -1;
+
 /** What a link calls; `onData`'s chunk is valid during the call only. */
 export type LinkHandler = {
   onData(chunk: Uint8Array, length: number): void;
+  /**
+   * Shows input that stays in place until `onPart`, so that the handlers of a thread can prepare the
+   * input of several links together. Returns a number for `onPart`, or NO_PART if the batch is full.
+   * `isFirst` begins a batch, which ends the last one. All parts of a batch lie in one chunk.
+   */
+  preview?(chunk: Uint8Array, start: number, end: number, isFirst: boolean): number;
+  /** Like `onData`, for previewed input. A link may use `onData` for it all the same. */
+  onPart?(chunk: Uint8Array, start: number, end: number, part: number): void;
   onDrain(): void;
   /** The peer sends nothing more; it may still read. */
   onEnd(): void;

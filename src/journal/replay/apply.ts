@@ -17,7 +17,7 @@ import {
 import { ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
 import type { Dispatcher } from "../../server/dispatch/dispatcher.ts";
 import { AGAIN, DONE } from "../../server/dispatch/outcome.ts";
-import { Ahead } from "../../server/dispatch/read-ahead.ts";
+import { RequestBatch } from "../../server/dispatch/request-batch.ts";
 import { NO_MEMORY } from "../load/lack-of-memory.ts";
 import type { ApplySession } from "./apply-session.ts";
 import { type ParallelReplay, RUN_BYTES_MIN } from "./parallel-replay.ts";
@@ -97,7 +97,7 @@ export class LogApplier {
   transactionEnd: TransactionEnd | "sought" | null = null;
   private readonly parts: ApplyParts;
   private readonly args: Args = new Args();
-  private readonly ahead: Ahead;
+  private readonly rows: RequestBatch;
   private readonly parser: Parser;
   private readonly limits: ParserLimits;
   /** Bytes consumed by earlier calls. */
@@ -115,7 +115,7 @@ export class LogApplier {
   constructor(parts: ApplyParts) {
     const { dispatcher, session } = parts;
     this.parts = parts;
-    this.ahead = new Ahead(session.server);
+    this.rows = new RequestBatch(session.server);
     this.parser = new Parser(session.server.store.heap, new Args());
     this.limits = {
       bulkMax: Number.POSITIVE_INFINITY,
@@ -167,7 +167,7 @@ export class LogApplier {
 
   /** A view with the same indices as `chunk`, cached for the links' read buffer. */
   viewOf(chunk: Uint8Array): DataView {
-    return this.ahead.viewOf(chunk);
+    return this.rows.viewOf(chunk);
   }
 
   /** The last request has not run, even if all its bytes were taken. */
@@ -182,7 +182,7 @@ export class LogApplier {
   }
 
   private takeSome(chunk: Uint8Array, view: DataView, start: number, end: number): number {
-    const { ahead, args, parser } = this;
+    const { rows, args, parser } = this;
     let at = start;
     if (this.hasRequest && !this.run(parser.args, at - start)) return at;
     while (at < end) {
@@ -201,10 +201,10 @@ export class LogApplier {
         at = batchEnd;
         continue;
       }
-      const count = parser.idle ? ahead.read(chunk, at, end, this.parts.session) : 0;
+      const count = parser.idle ? rows.read(chunk, at, end, this.parts.session) : 0;
       for (let n = 0; n < count; n++) {
-        const after = ahead.take(n);
-        if (!this.run(ahead.args, after - start)) return at;
+        const after = rows.take(n);
+        if (!this.run(rows.args, after - start)) return at;
         at = after;
       }
       if (count > 0) continue;

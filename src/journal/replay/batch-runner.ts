@@ -5,7 +5,7 @@ import { copyBytes } from "../../base/bytes.ts";
 import { DIRTY } from "../../keyspace/changes.ts";
 import { statIndex } from "../../observe/counters.ts";
 import { ODD, SCANNED_ARGS_MAX, scan } from "../../protocol/scan.ts";
-import { Ahead } from "../../server/dispatch/read-ahead.ts";
+import { RequestBatch } from "../../server/dispatch/request-batch.ts";
 import type { PersistenceParts } from "../../server/persistence.ts";
 import { ApplySession } from "./apply-session.ts";
 import { NONE, REQUEST_BYTES_MAX, ReplayBatch } from "./replay-batch.ts";
@@ -20,10 +20,10 @@ export class BatchRunner {
   readonly batch: ReplayBatch;
   private readonly parts: RunnerParts;
   private readonly session: ApplySession;
-  private readonly ahead: Ahead;
-  /** A contiguous copy of one group's requests, for `ahead` to parse. */
+  private readonly rows: RequestBatch;
+  /** A contiguous copy of one group's requests, for `rows` to parse. */
   private readonly bytes: Uint8Array = new Uint8Array(REQUEST_BYTES_MAX);
-  /** For requests with too many arguments for `ahead`. */
+  /** For requests with too many arguments for `rows`. */
   private readonly args: Args = new Args();
   private readonly errors: string[] = [];
 
@@ -31,9 +31,9 @@ export class BatchRunner {
     this.parts = parts;
     this.batch = new ReplayBatch(buffer);
     this.session = new ApplySession(parts.context, parts.dispatcher);
-    this.ahead = new Ahead(parts.context);
+    this.rows = new RequestBatch(parts.context);
     this.args.buffer = this.bytes;
-    this.args.view = this.ahead.viewOf(this.bytes);
+    this.args.view = this.rows.viewOf(this.bytes);
   }
 
   /** Runs all unclaimed groups on the leader, within its current turn. */
@@ -90,14 +90,14 @@ export class BatchRunner {
   }
 
   private runGroup(first: number): void {
-    const { ahead, args, bytes } = this;
+    const { rows, args, bytes } = this;
     const end = this.gather(first);
     let at = 0;
     for (let request = first; request !== NONE;) {
-      const count = ahead.read(bytes, at, end, this.session);
+      const count = rows.read(bytes, at, end, this.session);
       for (let n = 0; n < count && request !== NONE; n++) {
-        at = ahead.take(n);
-        request = this.run(request, ahead.args);
+        at = rows.take(n);
+        request = this.run(request, rows.args);
       }
       if (count > 0) continue;
       at = scan(bytes, at, end, args, SCANNED_ARGS_MAX);

@@ -15,15 +15,25 @@ export const PREFETCHED_MAX = 16;
 
 export class Prefetch {
   /** The keys' slots; -1 for no key. */
-  readonly slots: Int32Array = new Int32Array(PREFETCHED_MAX);
-  readonly hashes: Int32Array = new Int32Array(PREFETCHED_MAX);
+  readonly slots: Int32Array;
+  readonly hashes: Int32Array;
   /** Where each key seems to be in its segment, for `Table.hint`. */
-  readonly places: Int32Array = new Int32Array(PREFETCHED_MAX);
-  private readonly records: Int32Array = new Int32Array(PREFETCHED_MAX);
-  private readonly elementRoots: Int32Array = new Int32Array(PREFETCHED_MAX);
-  private readonly elementHashes: Int32Array = new Int32Array(PREFETCHED_MAX);
-  private readonly elementPlaces: Int32Array = new Int32Array(PREFETCHED_MAX);
+  readonly places: Int32Array;
+  private readonly records: Int32Array;
+  private readonly elementRoots: Int32Array;
+  private readonly elementHashes: Int32Array;
+  private readonly elementPlaces: Int32Array;
   private elementCount = 0;
+
+  constructor(capacity: number = PREFETCHED_MAX) {
+    this.slots = new Int32Array(capacity);
+    this.hashes = new Int32Array(capacity);
+    this.places = new Int32Array(capacity);
+    this.records = new Int32Array(capacity);
+    this.elementRoots = new Int32Array(capacity);
+    this.elementHashes = new Int32Array(capacity);
+    this.elementPlaces = new Int32Array(capacity);
+  }
 
   /** Prefetches the first `count` keys of `slots` and `hashes`. */
   keys(db: Database, count: number): void {

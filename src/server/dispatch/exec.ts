@@ -44,7 +44,7 @@ import {
   type NestedCalls,
 } from "./nested-calls.ts";
 import { AGAIN, DONE, type Outcome, PARKED } from "./outcome.ts";
-import { elementOf } from "./read-ahead.ts";
+import { elementOf } from "./request-batch.ts";
 import { beginsWrites, Route, routingOf } from "./routing.ts";
 import type { Serving } from "./serve-blocked.ts";
 import type { DispatchLocks } from "./shard-locks.ts";

@@ -1,8 +1,11 @@
 /**
- * Reads a few requests of a pipeline ahead and prefetches their keys and elements. The dispatcher
- * runs the requests from here, so nothing is parsed twice.
+ * Whole, short requests as rows, from one pipeline or from several connections. They are parsed in
+ * place and hashed, and their keys and elements are prefetched together, so that the cache misses
+ * overlap. The dispatcher runs the rows from here, so nothing is parsed twice.
  *
- *   places   after, count, start of argument 0, its end, start of argument 1, ...
+ * A row depends only on its bytes. What was prefetched is a hint, which each lookup checks.
+ *
+ *   ranges   for each row: its end, its count, the start of argument 0, its end, and so on
  */
 
 import { Args } from "../../base/args.ts";
@@ -11,13 +14,14 @@ import { type Command, LOCKS_SCRIPT } from "../../commands/core/command.ts";
 import { FLAG_FAST } from "../../commands/core/flags.ts";
 import type { Session } from "../../commands/core/session.ts";
 import type { Database } from "../../keyspace/database.ts";
-import { PREFETCHED_MAX, Prefetch } from "../../keyspace/tables/prefetch.ts";
+import { Prefetch } from "../../keyspace/tables/prefetch.ts";
 import { ODD, SHORT_ARGS_MAX, scanShort } from "../../protocol/scan.ts";
 import { ZSET } from "../../structures/record.ts";
 import type { ThreadContext } from "../context.ts";
 
-const MOST = PREFETCHED_MAX;
-const WIDTH: number = 2 + 2 * SHORT_ARGS_MAX;
+const ROW_WORDS_MAX: number = 2 + 2 * SHORT_ARGS_MAX;
+/** The rows that one pipeline reads ahead. They are parsed again if its client has to wait. */
+const PIPELINE_ROWS = 32;
 
 /** In EVAL, EVALSHA and FCALL, the first key follows the script and the key count. */
 const FIRST_SCRIPT_KEY = 3;
@@ -37,21 +41,36 @@ export function elementOf({ flagBits }: Command, kind: number, words: number): n
   return kind === ZSET ? words - 1 : 2;
 }
 
-export class Ahead {
-  /** The request that `take` has chosen. */
+export class RequestBatch {
+  /** The request that `take` has chosen. Its buffer and view are those of all rows. */
   readonly args: Args = new Args();
-  private readonly places: Int32Array = new Int32Array(MOST * WIDTH);
-  private readonly commands: (Command | null)[] = new Array(MOST).fill(null);
-  private readonly prefetch: Prefetch = new Prefetch();
+  count = 0;
+  private readonly ranges: Int32Array;
+  /** Where each row begins in `ranges`, and where the next one will. */
+  private readonly firsts: Int32Array;
+  private readonly commands: (Command | null)[];
+  private readonly keys: Prefetch;
   private readonly context: ThreadContext;
   private lastChunk: Uint8Array = new Uint8Array(0);
   private lastView: DataView = new DataView(this.lastChunk.buffer);
 
-  constructor(context: ThreadContext) {
+  constructor(context: ThreadContext, capacity: number = PIPELINE_ROWS) {
     this.context = context;
+    this.ranges = new Int32Array(capacity * ROW_WORDS_MAX);
+    this.firsts = new Int32Array(capacity + 1);
+    this.commands = new Array(capacity).fill(null);
+    this.keys = new Prefetch(capacity);
+    this.args.isScanned = true;
   }
 
-  /** A DataView of an input chunk. The last view is cached, since links reuse one read buffer. */
+  /** Drops the rows. The next ones lie in `chunk`. */
+  clear(chunk: Uint8Array): void {
+    this.count = 0;
+    this.args.buffer = chunk;
+    this.args.view = this.viewOf(chunk);
+  }
+
+  /** The last view is cached, since links reuse one read buffer. */
   viewOf(chunk: Uint8Array): DataView {
     if (chunk !== this.lastChunk) {
       this.lastChunk = chunk;
@@ -60,70 +79,82 @@ export class Ahead {
     return this.lastView;
   }
 
-  /** Reads up to MOST whole requests. Returns how many. */
-  read(chunk: Uint8Array, start: number, end: number, session: Session): number {
-    const { places } = this;
-    const { slots, hashes } = this.prefetch;
-    const { commands, store } = this.context;
-    const view = this.viewOf(chunk);
-    this.args.buffer = chunk;
-    this.args.view = view;
-    this.args.isScanned = true;
-    let at = start;
-    let n = 0;
-    for (; n < MOST; n++) {
-      const to = n * WIDTH;
-      at = scanShort(view, at, end, places, to + 1);
+  /** Adds the requests from `start` on, up to the first that is incomplete or long. */
+  add(start: number, end: number): void {
+    const { commands, firsts, ranges } = this;
+    const { buffer, view } = this.args;
+    const { hashes, slots } = this.keys;
+    const { commands: table, store } = this.context;
+    let row = this.count;
+    for (let at = start; at < end && row < commands.length; row++) {
+      const first = firsts[row]!;
+      at = scanShort(view, at, end, ranges, first + 1);
       if (at === ODD) break;
-      places[to] = at;
-      const command = commands.lookup(chunk, places[to + 2]!, places[to + 3]!);
-      this.commands[n] = command;
+      const words = ranges[first + 1]!;
+      ranges[first] = at;
+      firsts[row + 1] = first + 2 + 2 * words;
+      const command = table.lookup(buffer, ranges[first + 2]!, ranges[first + 3]!);
+      commands[row] = command;
       const key = command === null ? 0 : likelyKeyOf(command);
-      if (key <= 0 || places[to + 1]! <= key) {
-        slots[n] = -1;
+      if (key <= 0 || words <= key) {
+        slots[row] = -1;
         continue;
       }
-      const keyStart = places[to + 2 + 2 * key]!;
-      const keyEnd = places[to + 3 + 2 * key]!;
-      slots[n] = keySlot(chunk, keyStart, keyEnd);
-      hashes[n] = store.table.hash(view, keyStart, keyEnd);
+      const keyStart = ranges[first + 2 + 2 * key]!;
+      const keyEnd = ranges[first + 3 + 2 * key]!;
+      slots[row] = keySlot(buffer, keyStart, keyEnd);
+      hashes[row] = store.table.hash(view, keyStart, keyEnd);
     }
+    this.count = row;
+  }
+
+  /** Replaces the rows with the next requests of one pipeline. Returns their number. */
+  read(chunk: Uint8Array, start: number, end: number, session: Session): number {
+    this.clear(chunk);
+    this.add(start, end);
     // EXEC prefetches for the requests that are queued.
-    if (n > 1 && !session.transaction.isOpen)
-      this.prefetchAll(store.databases[session.db]!, view, n);
-    return n;
+    if (!session.transaction.isOpen) this.prefetch(session.db);
+    return this.count;
   }
 
-  private prefetchAll(db: Database, view: DataView, count: number): void {
-    const { places, prefetch } = this;
-    prefetch.keys(db, count);
-    for (let n = 0; n < count; n++) {
-      const words = places[n * WIDTH + 1]!;
-      const kind = words <= 2 ? 0 : prefetch.collectionKind(db, n);
-      const element = kind === 0 ? 0 : elementOf(this.commands[n]!, kind, words);
+  prefetch(database: number): void {
+    if (this.count > 1) this.prefetchAll(this.context.store.databases[database]!);
+    else this.keys.places[0] = -1;
+  }
+
+  private prefetchAll(db: Database): void {
+    const { count, firsts, keys, ranges } = this;
+    keys.keys(db, count);
+    for (let row = 0; row < count; row++) {
+      const first = firsts[row]!;
+      const words = ranges[first + 1]!;
+      const kind = words <= 2 ? 0 : keys.collectionKind(db, row);
+      const element = kind === 0 ? 0 : elementOf(this.commands[row]!, kind, words);
       if (element === 0) continue;
-      const at = n * WIDTH + 2 + 2 * element;
-      prefetch.addElement(db, n, db.store.table.hash(view, places[at]!, places[at + 1]!));
+      const at = first + 2 + 2 * element;
+      keys.addElement(db, row, db.store.table.hash(this.args.view, ranges[at]!, ranges[at + 1]!));
     }
-    prefetch.elements(db);
+    keys.elements(db);
   }
 
-  /** Puts request `n` into `args`. Returns the index after it. */
-  take(n: number): number {
-    const { args, places, prefetch } = this;
-    const from = n * WIDTH;
-    const count = places[from + 1]!;
+  /** Puts a row into `args`. Returns the index after its request. */
+  take(row: number): number {
+    const { args, keys, ranges } = this;
+    const first = this.firsts[row]!;
+    const count = ranges[first + 1]!;
     args.count = count;
     const { start, end } = args;
     for (let i = 0; i < count; i++) {
-      start[i] = places[from + 2 + 2 * i]!;
-      end[i] = places[from + 3 + 2 * i]!;
+      start[i] = ranges[first + 2 + 2 * i]!;
+      end[i] = ranges[first + 3 + 2 * i]!;
     }
-    args.slot[1] = prefetch.slots[n]!;
-    args.hash[1] = prefetch.hashes[n]!;
-    args.named = this.commands[n];
-    args.isPlaced = prefetch.slots[n]! >= 0 && this.commands[n]!.isDirect;
-    this.context.store.table.hint = prefetch.places[n]!;
-    return places[from]!;
+    const slot = keys.slots[row]!;
+    const command = this.commands[row]!;
+    args.slot[1] = slot;
+    args.hash[1] = keys.hashes[row]!;
+    args.named = command;
+    args.isPlaced = slot >= 0 && command.isDirect;
+    this.context.store.table.hint = keys.places[row]!;
+    return ranges[first]!;
   }
 }

@@ -16,7 +16,7 @@ import type { SessionUser } from "../../commands/core/hosts/server.ts";
 import type { Block, ReplySetting, Session } from "../../commands/core/session.ts";
 import { Transaction } from "../../commands/core/transaction.ts";
 import { endTransaction } from "../../commands/transactions/watch.ts";
-import type { Link, LinkHandler } from "../../env/env.ts";
+import { type Link, type LinkHandler, NO_PART } from "../../env/env.ts";
 import type { AcceptedHandle } from "../../env/sockets/libuv/socket-link.ts";
 import {
   CLASS_NORMAL,
@@ -262,8 +262,17 @@ export class ClientSession
     this.updateSlowPath();
   }
 
+  preview(chunk: Uint8Array, start: number, end: number, isFirst: boolean): number {
+    return this.host.requests.batch.add(chunk, start, end, isFirst, this.state.db);
+  }
+
   onData(chunk: Uint8Array, length: number): void {
+    this.onPart(chunk, 0, length, NO_PART);
+  }
+
+  onPart(chunk: Uint8Array, start: number, end: number, part: number): void {
     const { host, server } = this;
+    const length = end - start;
     // Deliver other threads' messages first: a notification of an acknowledged write must precede
     // this client's next reply.
     if (this.isSpecial) host.deliverMail();
@@ -283,14 +292,20 @@ export class ClientSession
       // Another thread has killed the session, and its wake-up may arrive only later.
       closeKilled(this);
     } else if (this.isStopped || this.isRunning || this.input.backlog.length > 0) {
-      this.input.keep(chunk, 0, length);
+      this.input.keep(chunk, start, end);
     } else {
-      this.turn(chunk, 0, length, false);
+      this.turn(chunk, start, end, part, false);
     }
   }
 
   /** Runs as much of `start..end` as possible and writes the replies. */
-  private turn(chunk: Uint8Array, start: number, end: number, isBacklog: boolean): void {
+  private turn(
+    chunk: Uint8Array,
+    start: number,
+    end: number,
+    part: number,
+    isBacklog: boolean,
+  ): void {
     const { host, server } = this;
     const { dispatcher } = host;
     const { reply } = server;
@@ -309,7 +324,7 @@ export class ClientSession
     server.store.needsCommit = false;
     dispatcher.lastCommand = this.state.lastCommand;
     this.writePushes(reply);
-    const at = host.requests.run(this, chunk, start, end, reply);
+    const at = host.requests.run(this, chunk, start, end, part, reply);
     if (this.isSpecial) dispatcher.setSlowPath(false);
     if (this.isSpecial || this.transaction.isOpen) this.shown.publishCounts();
     host.parserLimits.unauthenticated = false;
@@ -465,7 +480,7 @@ export class ClientSession
     this.host.dispatcher.readClock();
     this.state.lastUseMs = this.server.store.clock.unixMs;
     const received = this.totals[0];
-    this.turn(backlog.take(), start, end, true);
+    this.turn(backlog.take(), start, end, NO_PART, true);
     // A pop may have read ahead to see whether the client has left.
     if (this.totals[0] !== received && this.waitsFor === "nothing") this.host.runLater(this);
     this.input.readOn();

@@ -24,7 +24,6 @@ import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { BUFFERS_SHORT } from "../dispatch/gate.ts";
 import { fencedRefusal } from "../dispatch/group-check.ts";
 import { logRefusal, refusalFor } from "../dispatch/permissions.ts";
-import { Ahead } from "../dispatch/read-ahead.ts";
 import type { MemoryGuard } from "../dispatch/slow-path.ts";
 import { BlockedSessions } from "./blocked.ts";
 import { BusyResponder } from "./busy-responder.ts";
@@ -133,6 +132,8 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   private turnListener: (() => void) | null = null;
   private readonly mailboxes: Mailboxes;
   isEnding = false;
+  /** V8 discards the code that knows a class once a collection finds no object of it. */
+  lastClosed: ClientSession | null = null;
   private warnedOfHttpMs = 0;
 
   constructor(parts: RegistryParts) {
@@ -150,7 +151,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
       admitLong: (bytes) =>
         this.requests.holdsBlock(bytes) ? LATER : dispatcher.memory.admitArgument(bytes),
     };
-    this.requests = new RequestRunner(dispatcher, new Ahead(context), this.parserLimits);
+    this.requests = new RequestRunner(dispatcher, context, this.parserLimits);
     this.clientMemory = new ClientMemory(parts.clientMemory, {
       thread,
       threads: threadRows(threads),
@@ -375,6 +376,7 @@ export class SessionRegistry implements SessionHost<ClientSession>, ClientsHost 
   }
 
   closed(session: ClientSession): void {
+    this.lastClosed = session;
     const { context } = this;
     context.countFor(session.ownerPort);
     this.sessions.delete(session.id);

@@ -1,12 +1,13 @@
 /**
- * Runs the requests of one read in order. Complete, ordinary requests take one of two fast paths:
- * long reads use read-ahead, and short ones are scanned one by one. The parser handles the rest:
- * partial, inline, long and malformed requests.
+ * Runs the requests of one read in order. Short ones are rows of a batch, and those with many
+ * arguments are scanned one by one. The parser handles the rest: partial, inline, long and malformed
+ * requests.
  */
 
 import { Args } from "../../base/args.ts";
 import { LARGE_BYTES } from "../../base/memory-budget.ts";
 import type { Session } from "../../commands/core/session.ts";
+import { NO_PART } from "../../env/env.ts";
 import { BIG_ARGUMENT_BYTES, QUERY_BYTES_MAX } from "../../limits.ts";
 import { headsOfBigs } from "../../observe/slow-log.ts";
 import { OOM } from "../../protocol/errors.ts";
@@ -18,15 +19,14 @@ import type { ThreadContext } from "../context.ts";
 import { breakTransaction, endAsking } from "../dispatch/admission.ts";
 import type { Dispatcher } from "../dispatch/dispatcher.ts";
 import { AGAIN, DONE, FORWARDED, type Outcome, PARKED } from "../dispatch/outcome.ts";
-import type { Ahead } from "../dispatch/read-ahead.ts";
+import { RequestBatch } from "../dispatch/request-batch.ts";
 import { admitsRequest } from "../dispatch/write-size.ts";
 import type { SessionInput } from "./input.ts";
 import { type BufferLimits, LIMITS, SMALL_BYTES } from "./memory-pressure.ts";
 import { isForOperators } from "./reply-guard.ts";
 import { sizeRefusal } from "./request-size.ts";
+import { TurnBatch } from "./turn-batch.ts";
 
-/** Reads longer than this use read-ahead. */
-const AHEAD_BYTES = 128;
 const PIECE_BYTES_MIN: number = LIMITS.full.pieceBytes;
 
 /** The part of a session that the runner needs. */
@@ -56,17 +56,29 @@ export type RequestSession = Session & {
 
 export class RequestRunner {
   private readonly dispatcher: Dispatcher;
-  private readonly ahead: Ahead;
+  private readonly context: ThreadContext;
+  /** Null until a link previews its input. */
+  private turnBatch: TurnBatch | null = null;
+  /** For the requests that are not in `turnBatch`, whose other parts must stay. */
+  private readonly pipeline: RequestBatch;
   private readonly limits: ParserLimits;
   /** The request that was scanned last. */
   private readonly args: Args = new Args();
   /** The session whose parser was fed last. */
   private fed: RequestSession | null = null;
+  /** The first byte that `runRows` or `runWhole` has not consumed. */
+  private at = 0;
 
-  constructor(dispatcher: Dispatcher, ahead: Ahead, limits: ParserLimits) {
+  constructor(dispatcher: Dispatcher, context: ThreadContext, limits: ParserLimits) {
     this.dispatcher = dispatcher;
-    this.ahead = ahead;
+    this.context = context;
+    this.pipeline = new RequestBatch(context);
     this.limits = limits;
+  }
+
+  get batch(): TurnBatch {
+    this.turnBatch ??= new TurnBatch(this.context);
+    return this.turnBatch;
   }
 
   /** Runs as much of `start..end` as possible. Returns the index of the first unconsumed byte. */
@@ -75,49 +87,85 @@ export class RequestRunner {
     chunk: Uint8Array,
     start: number,
     end: number,
+    part: number,
     reply: Reply,
   ): number {
-    const { ahead, args, dispatcher, limits } = this;
+    const { input } = session;
+    let at = start;
+    if (part !== NO_PART && input.isBetweenRequests) {
+      const batch = this.turnBatch!;
+      this.at = at;
+      if (!this.runRows(session, batch.rows, batch.open(part), batch.endOf(part), reply))
+        return this.at;
+      at = this.at;
+    }
+    if (at < end || input.hasRequest) return this.runRest(session, chunk, at, end, reply);
+    if (this.hasQueuedTooMuch(session)) input.overQueryLimit(chunk, start, end);
+    return at;
+  }
+
+  /** False if the session cannot go on now. */
+  private runRows(
+    session: RequestSession,
+    rows: RequestBatch,
+    first: number,
+    end: number,
+    reply: Reply,
+  ): boolean {
+    for (let row = first; row < end && !session.isClosing;) {
+      const after = rows.take(row);
+      if (!this.runWhole(session, rows.args, after, reply)) return false;
+      if (this.at === after) row++;
+    }
+    return true;
+  }
+
+  /**
+   * Runs the request from `at` to `after`, and moves `at` unless it must run again. False if the
+   * session cannot go on now.
+   */
+  private runWhole(session: RequestSession, args: Args, after: number, reply: Reply): boolean {
+    const { at, dispatcher } = this;
+    const mark = reply.length;
+    const sent = mark + reply.sharedBytes;
+    const outcome = dispatcher.execute(session, args, reply);
+    if (outcome !== DONE && outcome !== FORWARDED) {
+      if (outcome !== AGAIN) session.waits.stopHere(outcome);
+      return outcome === AGAIN;
+    }
+    this.at = after;
+    dispatcher.measured(session, args, null, after - at, sizeOf(reply) - sent);
+    return goesOn(session, reply, mark);
+  }
+
+  private runRest(
+    session: RequestSession,
+    chunk: Uint8Array,
+    start: number,
+    end: number,
+    reply: Reply,
+  ): number {
+    const { args, limits, pipeline } = this;
     const { input } = session;
     const { parser } = input;
-    const view = ahead.viewOf(chunk);
     let at = start;
-    let next = 0;
-    let count = 0;
     if (input.hasRequest && !this.runParsed(session, reply)) return at;
     while (at < end && !session.isClosing) {
       if (parser.idle) {
-        if (next === count) {
-          next = 0;
-          count = end - at > AHEAD_BYTES ? ahead.read(chunk, at, end, session) : 0;
-        }
-        const isAhead = next < count;
-        let request = args;
-        let after: number;
-        if (isAhead) {
-          after = ahead.take(next);
-          request = ahead.args;
-        } else {
-          const argsMax = limits.unauthenticated ? FAST_ARGS_MAX : SCANNED_ARGS_MAX;
-          after = scan(chunk, at, end, args, argsMax);
-          args.buffer = chunk;
-          args.view = view;
-        }
+        const rows = pipeline.read(chunk, at, end, session);
+        const argsMax = limits.unauthenticated ? FAST_ARGS_MAX : SCANNED_ARGS_MAX;
+        const after = rows > 0 ? end : scan(chunk, at, end, args, argsMax);
         if (after !== ODD) {
-          const mark = reply.length;
-          const sent = mark + reply.sharedBytes;
-          const outcome = dispatcher.execute(session, request, reply);
-          if (outcome !== DONE && outcome !== FORWARDED) {
-            if (outcome === AGAIN) continue;
-            session.waits.stopHere(outcome);
-            return at;
-          }
-          if (isAhead) next++;
-          dispatcher.measured(session, request, null, after - at, sizeOf(reply) - sent);
-          at = after;
-          if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return at;
-          if (isLong(session, reply) && session.flush()) return at;
-          continue;
+          args.buffer = chunk;
+          args.view = pipeline.args.view;
+          this.at = at;
+          const canGoOn =
+            rows > 0
+              ? this.runRows(session, pipeline, 0, rows, reply)
+              : this.runWhole(session, args, after, reply);
+          at = this.at;
+          if (canGoOn) continue;
+          return at;
         }
       }
       const fedEnd = Math.min(end, at + feedBytesOf(session));
@@ -193,9 +241,14 @@ export class RequestRunner {
     }
     parser.finish();
     session.parsedRequestDone();
-    if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return false;
-    return !(isLong(session, reply) && session.flush());
+    return goesOn(session, reply, mark);
   }
+}
+
+/** Finishes the request whose reply begins at `mark`. False if the next one must not run now. */
+function goesOn(session: RequestSession, reply: Reply, mark: number): boolean {
+  if (session.hasAfterRequestWork && !session.requestDone(reply, mark)) return false;
+  return !(isLong(session, reply) && session.flush());
 }
 
 /**

@@ -23,9 +23,13 @@ export class InputQueue {
     this.host = host;
   }
 
+  get isFlowing(): boolean {
+    return this.state === "reading";
+  }
+
   /** Delivers the chunk, or keeps a copy. */
   push(chunk: Uint8Array, length: number): void {
-    if (this.state === "reading") this.host.deliver(chunk, length);
+    if (this.isFlowing) this.host.deliver(chunk, length);
     else this.keep(chunk.slice(0, length));
   }
 

@@ -9,8 +9,10 @@ import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
 import { assert } from "../../../base/assert.ts";
 import { copyBytes, copyLong } from "../../../base/bytes.ts";
+import { NO_PART } from "../../env.ts";
 import { READ_BYTES, readBuffer, readMemory } from "../buffers/read-buffer.ts";
 import { beginTurn, endTurn } from "../end-of-turn.ts";
+import { TURN_BYTES_MIN } from "../turn-size.ts";
 
 const READS_MAX = 128;
 const WRITES_MAX = 256;
@@ -35,6 +37,9 @@ function moveInput(to: number, start: number, end: number): void {
 export type BatchMember = {
   /** Runs the requests in a chunk. */
   receive(chunk: Uint8Array, length: number): void;
+  /** See `LinkHandler`. The input lies in `readMemory`. */
+  previewRead(start: number, end: number, isFirst: boolean): number;
+  receivePart(start: number, end: number, part: number): void;
   /** Like `Link.write`, straight to the socket. */
   transmit(source: Uint8Array, start: number, end: number): boolean;
 };
@@ -49,6 +54,7 @@ export class Batch {
    */
   private readonly readers: (BatchMember | null)[] = new Array(READS_MAX).fill(null);
   private readonly readOffsets = new Int32Array(READS_MAX + 1).fill(READ_BYTES);
+  private readonly parts = new Int32Array(READS_MAX);
   private reads = 0;
   private readonly writers: (BatchMember | null)[] = new Array(WRITES_MAX).fill(null);
   private readonly writeOffsets = new Int32Array(WRITES_MAX + 1);
@@ -93,12 +99,18 @@ export class Batch {
     if (this.reads > 1) this.lastReader = null;
     beginTurn();
     let flushAtMs = performance.now() + RUN_MS;
-    for (let i = 0; i < this.reads; i++) {
+    for (let i = 0, previewed = 0; i < this.reads; i++) {
+      if (i >= previewed) previewed = this.preview(i);
       const reader = readers[i] as BatchMember | null;
       if (reader === null) continue;
       readers[i] = null;
-      moveInput(0, readOffsets[i]!, readOffsets[i + 1]!);
-      reader.receive(readBuffer, readOffsets[i + 1]! - readOffsets[i]!);
+      const start = readOffsets[i]!;
+      const end = readOffsets[i + 1]!;
+      if (i < previewed) reader.receivePart(start, end, this.parts[i]!);
+      else {
+        moveInput(0, start, end);
+        reader.receive(readBuffer, end - start);
+      }
       if (i % CLOCK_EVERY !== 0 || performance.now() < flushAtMs) continue;
       this.flush();
       flushAtMs = performance.now() + RUN_MS;
@@ -108,6 +120,19 @@ export class Batch {
     this.flush();
     endTurn();
   };
+
+  /** Previews short reads from `first` on. Returns the first read that it has not previewed. */
+  private preview(first: number): number {
+    const { parts, readers, readOffsets } = this;
+    for (let i = first; i < this.reads; i++) {
+      const start = readOffsets[i]!;
+      const end = readOffsets[i + 1]!;
+      if (readers[i] === null || end - start >= TURN_BYTES_MIN) return i;
+      parts[i] = readers[i]!.previewRead(start, end, i === first);
+      if (parts[i] === NO_PART) return i;
+    }
+    return this.reads;
+  }
 
   /** Drops the reference to a member, so that it can be garbage collected once closed. */
   forget(member: BatchMember): void {

@@ -4,8 +4,9 @@
  * `pending` does not count writes that wait in the batch. They are flushed before any other use of
  * the socket.
  */
-import type { Link, LinkHandler } from "../../env.ts";
+import { type Link, type LinkHandler, NO_PART } from "../../env.ts";
 import { type InputHost, InputQueue } from "../buffers/input-queue.ts";
+import { readMemory } from "../buffers/read-buffer.ts";
 import type { StartableLink } from "../portable/net-link.ts";
 import type { Batch, BatchMember } from "./batch.ts";
 import type { AcceptedHandle, SocketLink } from "./socket-link.ts";
@@ -63,6 +64,20 @@ export class BatchedLink<Below extends Link> implements Link, LinkHandler, Batch
 
   receive(chunk: Uint8Array, length: number): void {
     this.input.push(chunk, length);
+  }
+
+  previewRead(start: number, end: number, isFirst: boolean): number {
+    return this.handler?.preview?.(readMemory, start, end, isFirst) ?? NO_PART;
+  }
+
+  receivePart(start: number, end: number, part: number): void {
+    if (!this.input.isFlowing) {
+      this.input.keep(readMemory.slice(start, end));
+      return;
+    }
+    this.isDelivering = true;
+    this.handler!.onPart!(readMemory, start, end, part);
+    this.isDelivering = false;
   }
 
   transmit(source: Uint8Array, start: number, end: number): boolean {

@@ -8,7 +8,7 @@
  */
 import { performance } from "node:perf_hooks";
 import { setImmediate } from "node:timers";
-import type { LinkHandler } from "../../env.ts";
+import { type LinkHandler, NO_PART } from "../../env.ts";
 import type { AcceptedHandle, SocketLink } from "../libuv/socket-link.ts";
 import type { StartableLink } from "../portable/net-link.ts";
 import { nextTurnBytes, TURN_BYTES_MIN, TURN_BYTES_USUAL, turnMs } from "../turn-size.ts";
@@ -20,7 +20,7 @@ import {
   type SocketOwner,
 } from "./ring-sockets.ts";
 
-export class RingLink implements StartableLink {
+export class RingLink implements SocketOwner, StartableLink {
   readonly remote: string;
   readonly local: string;
   readonly descriptor: number;
@@ -44,11 +44,7 @@ export class RingLink implements StartableLink {
     this.local = below.local;
     this.descriptor = below.descriptor;
     this.sockets = ring.sockets;
-    const owner: SocketOwner = {
-      readable: () => this.deliver(),
-      unsent: (bytes) => void below.write(bytes, 0, bytes.length),
-    };
-    this.socket = ring.add(below.descriptor, owner);
+    this.socket = ring.add(below.descriptor, this);
     below.beforeClose = () => this.dropInput();
   }
 
@@ -69,8 +65,16 @@ export class RingLink implements StartableLink {
     this.below.readToEnd();
   }
 
+  preview(start: number, end: number, isFirst: boolean): number {
+    return this.below.handler?.preview?.(this.sockets.memory, start, end, isFirst) ?? NO_PART;
+  }
+
+  keepUnsent(bytes: Uint8Array): void {
+    this.below.write(bytes, 0, bytes.length);
+  }
+
   /** Delivers the received input to the handler, and then the end of the input if it has ended. */
-  private deliver(): void {
+  readable(): void {
     const { socket, sockets } = this;
     if (this.input !== "reading") return;
     if (this.keptBytes > 0) {
@@ -78,9 +82,13 @@ export class RingLink implements StartableLink {
       return;
     }
     if (socket === null) return;
-    if (socket.firstBuffer >= 0) {
+    if (socket.part !== NO_PART) {
+      this.isDelivering = true;
+      sockets.deliverPart(socket, this.below.handler!);
+      this.isDelivering = false;
+    } else if (socket.firstBuffer >= 0) {
       const length = sockets.take(socket, this.turnBytes);
-      if (length < TURN_BYTES_MIN) this.deliverChunk(sockets.chunk, length);
+      if (length < TURN_BYTES_MIN) this.deliverChunk(sockets.memory, length);
       else this.deliverLong(socket, length);
     }
     if (socket.input === "ended" || socket.input === "failed") this.deliverEnd(socket);
@@ -97,7 +105,7 @@ export class RingLink implements StartableLink {
     let bytes = 0;
     let ms = 0;
     for (let length = firstLength; length > 0;) {
-      this.deliverChunk(sockets.chunk, length);
+      this.deliverChunk(sockets.memory, length);
       bytes += length;
       ms = performance.now() - beganMs;
       // If the handler paused the link or took it off the ring, `take` returns 0 and the loop ends.
@@ -133,7 +141,7 @@ export class RingLink implements StartableLink {
     const { socket } = this;
     if (this.input !== "reading") return;
     const hasEnded = socket?.input === "ended" || socket?.input === "failed";
-    if (this.keptBytes > 0 || hasEnded) setImmediate(() => this.deliver());
+    if (this.keptBytes > 0 || hasEnded) setImmediate(() => this.readable());
     else if (socket === null) this.below.resume();
     else this.sockets.receive(socket);
   }
@@ -239,7 +247,7 @@ export class RingLink implements StartableLink {
   deliverNow(): void {
     this.stopBatching();
     if (this.isDelivering) return;
-    if (this.keptBytes > 0) this.deliver();
+    if (this.keptBytes > 0) this.readable();
     else this.below.deliverNow();
   }
 

@@ -7,6 +7,7 @@
  */
 import { assert } from "../../../base/assert.ts";
 import { copyLong } from "../../../base/bytes.ts";
+import { type LinkHandler, NO_PART } from "../../env.ts";
 import { KERNEL } from "../../linux/layouts.ts";
 import {
   BUFFERS,
@@ -22,10 +23,10 @@ import {
   TIMEOUT,
 } from "../../linux/ring.ts";
 import { block } from "../../system.ts";
+import { TURN_BYTES_MIN } from "../turn-size.ts";
 
 /** Longer writes are not worth a copy. */
 export const SEND_BYTES_MAX = 32768;
-const LOOPED_RECEIVE_BYTES = 256;
 /** A socket that holds this many buffers stops receiving, to leave the pool to the others. */
 const HELD_MAX = 16;
 /** A cancel normally works at once. Otherwise it is retried up to this many times, 1 ms apart. */
@@ -35,8 +36,10 @@ const NONE = -1;
 export type SocketOwner = {
   /** The socket has input, or its input has ended. */
   readable(): void;
+  /** See `LinkHandler.preview`. The input lies in `RingSockets.memory`. */
+  preview(start: number, end: number, isFirst: boolean): number;
   /** Receives the bytes of a send that the kernel did not accept. Must not call any handler. */
-  unsent(bytes: Uint8Array): void;
+  keepUnsent(bytes: Uint8Array): void;
 };
 
 /**
@@ -58,6 +61,8 @@ export class RingSocket {
   heldMax: number = HELD_MAX;
   /** Bytes of the first buffer that were delivered. */
   takenBytes = 0;
+  /** The number of its first buffer in the batch, if the owner has previewed that. */
+  part: number = NO_PART;
   /** The socket is in the `readable` queue. */
   isListed = false;
   /** Its receive could not be canceled and may still complete, so its tag is never reused. */
@@ -89,6 +94,10 @@ class SocketQueue {
     this.items[(this.head + this.length++) & (this.items.length - 1)] = socket;
   }
 
+  at(index: number): RingSocket {
+    return this.items[(this.head + index) & (this.items.length - 1)]!;
+  }
+
   shift(): RingSocket {
     const socket = this.items[this.head]!;
     this.items[this.head] = null;
@@ -99,9 +108,11 @@ class SocketQueue {
 }
 
 export class RingSockets {
-  /** The buffer that `take` fills. */
-  readonly chunk: Uint8Array;
+  /** The ring's bytes. `take` fills their beginning. */
+  readonly memory: Uint8Array;
   count = 0;
+  /** V8 discards the code that knows a class once a collection finds no object of it. */
+  lastRemoved: RingSocket | null = null;
   /**
    * Whether the ring's poll and timeout are pending. `RingLoop` sets these flags, and the
    * completions clear them.
@@ -124,7 +135,7 @@ export class RingSockets {
 
   constructor(ring: Ring) {
     this.ring = ring;
-    this.chunk = ring.memory.bytes.subarray(0, CHUNK_BYTES);
+    this.memory = ring.memory.bytes;
   }
 
   add(descriptor: number, owner: SocketOwner): RingSocket {
@@ -139,6 +150,7 @@ export class RingSockets {
     assert(socket.firstBuffer === NONE && socket.sendLength === 0, "a socket leaves with its data");
     assert(socket.input !== "receiving" && socket.input !== "due", "a socket leaves too early");
     this.count--;
+    this.lastRemoved = socket;
     if (socket.isAbandoned) return;
     this.byTag[socket.tag] = null;
     this.freeTags.push(socket.tag);
@@ -278,7 +290,7 @@ export class RingSockets {
     this.sendsEnd = SENDS_AT;
     while (shortSends.length > 0) {
       const { bytes, socket } = shortSends.pop()!;
-      socket.owner.unsent(bytes);
+      socket.owner.keepUnsent(bytes);
     }
   }
 
@@ -339,18 +351,42 @@ export class RingSockets {
   /** Gives each readable socket one turn. A socket with more input is queued again. */
   deliver(): void {
     const { readable } = this;
-    for (let left = readable.length; left > 0; left--) {
+    for (let left = readable.length, previewed = 0; left > 0; left--, previewed--) {
+      if (previewed <= 0) previewed = this.preview(left);
       const socket = readable.shift();
       socket.isListed = false;
       socket.owner.readable();
+      socket.part = NO_PART;
       if (socket.firstBuffer !== NONE) this.list(socket);
       else if (socket.input === "full") this.getInLine(socket);
     }
   }
 
-  /** Moves up to `limit` bytes of a socket's input to `chunk`, and returns their number. */
+  /** Makes a batch of the next sockets with short input, up to `most`. Returns their number. */
+  private preview(most: number): number {
+    for (let n = 0; n < most; n++) {
+      const socket = this.readable.at(n);
+      if (socket.heldBuffers !== 1 || socket.takenBytes !== 0) return n;
+      const length = this.lengths[socket.firstBuffer]!;
+      if (length >= TURN_BYTES_MIN) return n;
+      const start = bufferAt(socket.firstBuffer);
+      socket.part = socket.owner.preview(start, start + length, n === 0);
+      if (socket.part === NO_PART) return n;
+    }
+    return most;
+  }
+
+  /** Hands over the previewed input in place. The kernel gets its buffer back only afterwards. */
+  deliverPart(socket: RingSocket, handler: LinkHandler): void {
+    const { part } = socket;
+    const buffer = this.unlinkFirst(socket);
+    const start = bufferAt(buffer);
+    handler.onPart!(this.memory, start, start + this.lengths[buffer]!, part);
+    this.free(buffer);
+  }
+
+  /** Moves up to `limit` bytes of a socket's input to the start of `memory`. Returns their number. */
   take(socket: RingSocket, limit: number): number {
-    const { bytes, words } = this.ring.memory;
     const room = Math.min(limit, CHUNK_BYTES);
     let filled = 0;
     while (socket.firstBuffer !== NONE && filled < room) {
@@ -358,11 +394,9 @@ export class RingSockets {
       const rest = this.lengths[firstBuffer]! - takenBytes;
       const length = Math.min(rest, room - filled);
       const from = bufferAt(firstBuffer) + takenBytes;
-      if (filled > 0 || takenBytes > 0 || length > LOOPED_RECEIVE_BYTES)
-        bytes.copyWithin(filled, from, from + length);
-      else for (let i = 0; 4 * i < length; i++) words[i] = words[(from >> 2) + i]!;
+      this.memory.copyWithin(filled, from, from + length);
       filled += length;
-      if (length === rest) this.freeFirst(socket);
+      if (length === rest) this.free(this.unlinkFirst(socket));
       else socket.takenBytes += length;
     }
     return filled;
@@ -378,15 +412,20 @@ export class RingSockets {
       from + socket.takenBytes,
       from + this.lengths[socket.firstBuffer]!,
     );
-    this.freeFirst(socket);
+    this.free(this.unlinkFirst(socket));
     return copy;
   }
 
-  private freeFirst(socket: RingSocket): void {
+  private unlinkFirst(socket: RingSocket): number {
     const buffer = socket.firstBuffer;
     socket.firstBuffer = this.following[buffer]!;
     socket.heldBuffers--;
     socket.takenBytes = 0;
+    socket.part = NO_PART;
+    return buffer;
+  }
+
+  private free(buffer: number): void {
     this.freeBuffers++;
     this.ring.offer(buffer);
   }
