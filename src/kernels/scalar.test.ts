@@ -63,8 +63,8 @@ const memory = makeWasmMemory(3 * REGION)!;
 const wasm = wasmKernels(memory)!;
 
 test("every kernel has a twin", () => {
-  const kernels = Object.keys(wasm);
-  assert.deepEqual(kernels.sort(), Object.keys(CALLS).sort());
+  // table-prefetch.test.ts compares that one.
+  assert.deepEqual(Object.keys(wasm).sort(), [...Object.keys(CALLS), "prefetchTables"].sort());
 });
 
 for (const name of Object.keys(CALLS) as (keyof KernelSet)[]) {

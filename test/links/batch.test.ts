@@ -1,6 +1,7 @@
 /** The three phases of a busy turn on libuv. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { NO_PART } from "../../src/env/env.ts";
 import { atEndOfTurn, beginTurn, endTurn } from "../../src/env/sockets/end-of-turn.ts";
 import { Batch, type BatchMember } from "../../src/env/sockets/libuv/batch.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
@@ -17,6 +18,8 @@ function echoes(names: string): { events: string[]; read(name: string): void } {
         if (name === names.at(-1)) atEndOfTurn(() => events.push("commit"));
         batch.write(this, chunk, 0, length);
       },
+      previewRead: () => NO_PART,
+      receivePart: () => assert.fail("nothing was previewed"),
       transmit: (source, start, end) =>
         events.push(`write ${Buffer.from(source.subarray(start, end))}`) > 0,
     }),

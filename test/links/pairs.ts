@@ -1,11 +1,12 @@
 /** Every kind of link that a socket can have, connected to a peer in this thread. */
+import assert from "node:assert/strict";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import net from "node:net";
 import { join } from "node:path";
 import { after, type TestContext } from "node:test";
 import tls from "node:tls";
-import type { Link, LinkHandler } from "../../src/env/env.ts";
+import { type Link, type LinkHandler, NO_PART } from "../../src/env/env.ts";
 import { offerBatched } from "../../src/env/sockets/client-link.ts";
 import { Batch } from "../../src/env/sockets/libuv/batch.ts";
 import { BatchedSocketLink } from "../../src/env/sockets/libuv/batched-link.ts";
@@ -66,6 +67,9 @@ export function needsOf({ above, base }: Kind): { skip?: string } {
   return above === "TLS" ? needs("openssl") : {};
 }
 
+/** The batch of all links. It is small, so that links often find it full. */
+let parts: { readonly handler: Recorder; readonly bytes: Buffer }[] = [];
+
 /** Keeps what a link reports. */
 export class Recorder implements LinkHandler {
   readonly chunks: Buffer[] = [];
@@ -80,6 +84,18 @@ export class Recorder implements LinkHandler {
     this.chunks.push(copy);
     this.bytes += length;
     this.afterData(copy);
+  }
+
+  preview(chunk: Uint8Array, start: number, end: number, isFirst: boolean): number {
+    if (isFirst) parts = [];
+    if (parts.length === 3) return NO_PART;
+    return parts.push({ handler: this, bytes: Buffer.from(chunk.subarray(start, end)) }) - 1;
+  }
+
+  onPart(chunk: Uint8Array, start: number, end: number, part: number): void {
+    const { bytes, handler } = parts[part]!;
+    this.onData(chunk.subarray(start), end - start);
+    assert.ok(handler === this && bytes.equals(chunk.subarray(start, end)), "a part has changed");
   }
 
   onDrain(): void {
