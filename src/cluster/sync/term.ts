@@ -1,6 +1,6 @@
 /**
  * One term of a primary with `min-sync-replicas`. A primary needs a new one after an election and
- * after a restart, and serves nothing until it reaches "serving". docs/protocols.md compares
+ * after a restart, and serves nothing until it reaches "serving". PROTOCOLS.md compares
  * this with Vertical Paxos.
  *
  *   promising  This node saves its own promise of the term, so that it never uses the term twice.
