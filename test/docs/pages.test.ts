@@ -96,7 +96,7 @@ test("every metric that the pages for operators name exists", () => {
 test("every directive that the table of other products' names offers exists", () => {
   const read = (name: string): string => readFileSync(path.join(repositoryRoot, name), "utf8");
   const reference = read("docs/reference/config.md");
-  const rows = read("docs/operate/other-names.md").matchAll(/^\|[^|]+\|([^|]+)\|/gm);
+  const rows = read("docs/reference/other-names.md").matchAll(/^\|[^|]+\|([^|]+)\|/gm);
   const names = [...rows].flatMap(([, ours]) => ours!.match(/(?<=(?:^| )`)[a-z-]+(?=[ `])/g) ?? []);
   for (const name of names) assert.ok(reference.includes(`\n| \`${name}\``), name);
   assert.ok(names.length > 30);

@@ -71,7 +71,7 @@ async function describeKey(client: RespClient, key: string): Promise<string> {
   const parts = (await client.pipeline(calls)).map(({ reply }) => show(reply));
   // An expiry beyond 2^53 ms is kept to the nearest double: see docs/limits.md.
   parts[0] = String(Number(parts[0]!.slice(1)));
-  // Valkey lets a field expire later than Redis and we do: see docs/limits.md.
+  // Valkey lets a field expire later than Redis and we do: see docs/reference/differences.md.
   if (type === "hash")
     parts[2] = parts[2]!.replace(/\d+/g, (ms) => String(Math.min(Number(ms), 2 ** 46 - 1)));
   // A distance that STOREDIST makes a score may differ in its last digit.

@@ -305,7 +305,8 @@ export const OWNERS: readonly DirectiveSpec[] = [
     name: "shard-owners-cross-slot",
     type: yesNo,
     default: "no",
-    summary: "Serves commands whose keys are in several slots, instead of CROSSSLOT.",
+    summary:
+      "Serves commands whose keys are in several slots atomically, instead of CROSSSLOT, if the first key is the owner's.",
   },
   {
     name: "shard-owners-keyspace",
@@ -355,7 +356,8 @@ export const QUORUM: readonly DirectiveSpec[] = [
     type: integer(0, PORT_MAX),
     default: "0",
     set: "fixed",
-    summary: "Port on which a member presents itself as a Sentinel; 0 for none.",
+    summary:
+      "Port on which a member presents itself as a Sentinel; 0 for none. It has only a Sentinel's commands and events, and uses TLS with tls-replication. Give all members the same offset from port, such as 26379 for 6379.",
   },
   {
     name: "quorum-bind",
@@ -384,7 +386,7 @@ export const QUORUM: readonly DirectiveSpec[] = [
     type: integer(20, 10000),
     default: "200",
     set: "fixed",
-    summary: "Milliseconds between heartbeats.",
+    summary: "Milliseconds between heartbeats; at most a fifth of quorum-down-after-ms.",
   },
   {
     name: "quorum-down-after-ms",
@@ -398,7 +400,8 @@ export const QUORUM: readonly DirectiveSpec[] = [
     type: integer(50, 60000),
     default: "3000",
     set: "fixed",
-    summary: "Milliseconds after which an election is tried again.",
+    summary:
+      "Milliseconds after which an election is tried again. The delay doubles up to three times, so slow disks or split votes can add seven times this value.",
   },
   {
     name: "tls-quorum",

@@ -224,8 +224,11 @@ export const REPLICATION: readonly DirectiveSpec[] = [
     type: oneOf(["disabled", "on-empty-db", "swapdb", "flushdb"]),
     default: "disabled",
     summary:
-      "Loads the primary's snapshot from the socket: if there is no data to lose, beside the old data, " +
-      "which takes memory for both, or after deleting the old data.",
+      "How a replica loads its primary's snapshot. `disabled` writes a temporary file first, and " +
+      "serves the old data until the load begins. `flushdb` drops the old data, and loads from the " +
+      "socket. `on-empty-db` loads from the socket only if there is no data. `swapdb` loads beside " +
+      "the old data, which takes memory for both. It keeps that data if the link breaks, and serves " +
+      "it meanwhile if it is of the same history. In all other cases, clients get LOADING.",
   },
   {
     name: "propagation-error-behavior",

@@ -1,6 +1,6 @@
 /**
  * Calls whose replies are recorded from RedisTimeSeries. Each scene begins with an empty database.
- * They avoid the cases that docs/guide/time-series.md lists as differences.
+ * They avoid the cases that docs/reference/differences.md lists.
  */
 import { AGGREGATORS, DUPLICATE_POLICIES } from "../../../src/config/directives/time-series.ts";
 import type { Random } from "../../support/random.ts";
