@@ -43,13 +43,13 @@ export const KEVY_NAMES: readonly OtherName[] = [
   ],
   ["`scopes`", "`scopes`", "Every writer and fallback must be a peer."],
   ["`REPL.TOKEN`, `REPL.WAIT`", "`REPL TOKEN`, `REPL WAIT`", ""],
-  ["`Store::open_replica`", "[`openReplica(url)`](../guide/embed.md)", ""],
+  ["`Store::open_replica`", "[`openReplica(url)`](../embed.md#follow-a-server)", ""],
   [
     "`with_replica_id`, `with_replica_reconnect`",
     "`replica-name`, `repl-reconnect-min-ms`, `repl-reconnect-max-ms`",
     "A store takes directives in camelCase.",
   ],
-  ["`with_embed_writer`", "[`store.listen()`](../guide/embed.md)", ""],
+  ["`with_embed_writer`", "[`store.listen()`](../embed.md#let-clients-in-and-replicate)", ""],
 ];
 
 export const IRONCACHE_NAMES: readonly OtherName[] = [

@@ -13,7 +13,7 @@ export const STORE_ERROR_CODES: readonly (readonly [string, string])[] = [
   ],
   [
     "`MISCONF`",
-    "The files cannot be written, or [the creating handle](../guide/embed.md) is closed.",
+    "The files cannot be written, or [the creating handle](../embed.md#the-creating-handle) is closed.",
   ],
   ["`PENDING`", "The command has to wait. Use `callAsync`."],
   ["`LISTEN`", "The address cannot be bound."],

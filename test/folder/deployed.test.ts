@@ -74,7 +74,7 @@ class Project {
   }
 
   writeFromGuide(name: string): void {
-    const blocks = blocksOf("docs/guide/folder.md");
+    const blocks = blocksOf("docs/embed.md");
     this.write(name, blocks.find(({ text }) => text.startsWith(`// ${name}\n`))!.text);
   }
 

@@ -78,7 +78,7 @@ test("with the guide's configuration, Vite does not serve the folder", needsVite
   const { createViteServer } = await import("vitest/node");
   const folder = new Folder(t, ".data/redis");
   const { password } = await folder.ensure();
-  const guide = blocksOf("docs/guide/folder.md").find(({ text }) => text.startsWith("// vite."));
+  const guide = blocksOf("docs/embed.md").find(({ text }) => text.startsWith("// vite."));
   const configFile = path.join(folder.root, "vite.config.mjs");
   writeFileSync(configFile, guide!.text);
   writeFileSync(path.join(folder.root, "public.txt"), "");
