@@ -39,7 +39,7 @@ Lines that are not directives with a value:
 
 - \`include FILE\`, up to ${INCLUDE_DEPTH_MAX} deep; wildcards stand for the files in order, and for none.
 - \`rename-command NAME OTHER\`, or \`""\` to take a command away; several apply one after another.
-- \`loadmodule\` is accepted for [a built-in module](../guide/probabilistic.md), and
+- \`loadmodule\` is accepted for [a built-in module](../types.md#filters-and-sketches), and
   loads nothing. Other modules and \`sentinel\` are refused.
 - ${listOf([...IGNORED_DIRECTIVES])}
   are taken and have no effect, as in Redis.
