@@ -1,6 +1,6 @@
 /**
  * Which faults may destroy a server's copy of a write: those that its kind of files does not
- * survive, by the table in `docs/guide/durability.md`. A copy that vanishes for any other reason
+ * survive, by the table in `docs/keep-data.md`. A copy that vanishes for any other reason
  * still counts as held, so it excuses no loss.
  */
 import { IN_FLIGHT_MS } from "./excuses.ts";

@@ -69,7 +69,7 @@ export const IRONCACHE_NAMES: readonly OtherName[] = [
   [
     "`data_dir`",
     "`dir`",
-    "It holds [snapshots](../guide/keep-data.md), and an AOF only with `appendonly yes`.",
+    "It holds [snapshots](../keep-data.md), and an AOF only with `appendonly yes`.",
   ],
   ["`save_interval_secs`, `save_min_changes`", "`save SECONDS CHANGES`", ""],
   ["`failover_timeout_secs`", "`cluster-node-timeout`", "It is in milliseconds."],

@@ -15,7 +15,7 @@ function rowsOf(page: string, head: RegExp): string[] {
 const nameOf = (row: string): string => row.split("|")[1]!.replace(/\[(.*?)\]\(.*?\)/g, "$1");
 
 test("every mode and disk fault on the page of durability has tests that exist", () => {
-  const promised = rowsOf("docs/guide/durability.md", /^\| (mode|the disk) \|/);
+  const promised = rowsOf("docs/keep-data.md", /^\| (mode|the disk) \|/);
   const tested = rowsOf("test/README.md", /^.*\| tested in \|/);
   assert.ok(promised.length >= 10);
   assert.deepEqual(tested.map(nameOf), promised.map(nameOf));
