@@ -14,7 +14,7 @@ export function render(): string {
 
 # The cluster tool
 
-[Cluster](../guide/cluster.md) shows the tool at work. \`zerohop cluster --help\` prints:
+[Cluster](../cluster.md) shows the tool at work. \`zerohop cluster --help\` prints:
 
 \`\`\`text
 ${HELP.trimEnd()}

@@ -9,7 +9,7 @@ export const KEVY_NAMES: readonly OtherName[] = [
   [
     "`--cluster`, `KEVY_CLUSTER`, `[cluster] enabled`",
     "`shard-owners yes`",
-    "Not `cluster-enabled`, which makes a node of [a cluster of processes](../guide/cluster.md).",
+    "Not `cluster-enabled`, which makes a node of [a cluster of processes](../cluster.md).",
   ],
   ["`--threads`", "`threads`", ""],
   ["`port_base`", "`shard-owners-port`", "It is the first owner's port, so add 1."],
@@ -61,7 +61,7 @@ export const IRONCACHE_NAMES: readonly OtherName[] = [
   [
     '`cluster_mode = "static"` or `"raft"`',
     "`cluster-enabled yes`",
-    "[The cluster tool](../operate/cluster-tool.md) replaces `cluster_topology`.",
+    "[The cluster tool](../cluster.md#the-cluster-tool) replaces `cluster_topology`.",
   ],
   ["`shards`", "`threads`", "ZeroHop's `shards` are locks, and need no setting."],
   ["`runtime`", "[`ZEROHOP_IO`](../operate/checklist.md)", "By default the server chooses."],
