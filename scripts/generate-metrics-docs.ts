@@ -12,7 +12,7 @@ const INTRODUCTION = `# Metrics
 
 Generated from \`src/admin/\` by \`npm run docs\`.
 
-What \`/metrics\` of the [admin port](../operate/metrics.md) shows. Most names are those of
+What \`/metrics\` of the [admin port](../operate.md#metrics-and-health) shows. Most names are those of
 [redis_exporter](https://github.com/oliver006/redis_exporter) with \`zerohop_\` for \`redis_\`. Counters
 end in \`_total\` and fall only at a restart; those of commands, connections, errors and locks also
 at \`CONFIG RESETSTAT\`.

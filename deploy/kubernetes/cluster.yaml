@@ -1,4 +1,4 @@
-# Six nodes for `zerohop cluster create --replicas 1`. See docs/operate/deploy.md.
+# Six nodes for `zerohop cluster create --replicas 1`. See docs/operate.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-# Three members that elect a primary and answer Sentinel clients. See docs/operate/deploy.md.
+# Three members that elect a primary and answer Sentinel clients. See docs/operate.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -64,7 +64,7 @@ export const IRONCACHE_NAMES: readonly OtherName[] = [
     "[The cluster tool](../cluster.md#the-cluster-tool) replaces `cluster_topology`.",
   ],
   ["`shards`", "`threads`", "ZeroHop's `shards` are locks, and need no setting."],
-  ["`runtime`", "[`ZEROHOP_IO`](../operate/checklist.md)", "By default the server chooses."],
+  ["`runtime`", "[`ZEROHOP_IO`](../operate.md#io-paths)", "By default the server chooses."],
   ["`maxmemory_policy`", "`maxmemory-policy`", "The default is `noeviction`, not `allkeys-lru`."],
   [
     "`data_dir`",

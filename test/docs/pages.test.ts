@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import path from "node:path";
 import { describe, test } from "node:test";
+import { parse as parseYaml } from "yaml";
 import { metricFamilies } from "../../src/admin/metrics-page.ts";
+import { deployText } from "../deploy/files.ts";
 import { repositoryRoot } from "../support/environment.ts";
 import { mismatch } from "./output.ts";
 import { fileName, pages, parseBlocks } from "./pages.ts";
@@ -83,7 +85,12 @@ test("output: all of it, but for what the page leaves open", () => {
 test("every metric that the pages for operators name exists", () => {
   const known = new Set(metricFamilies().flatMap(({ metrics }) => metrics.map(({ name }) => name)));
   const named = new Set<string>();
-  for (const each of pages().filter((name) => name.startsWith("docs/operate/"))) {
+  for (const each of [
+    "docs/keep-data.md",
+    "docs/operate.md",
+    "docs/troubleshooting.md",
+    "deploy/prometheus-alerts.yaml",
+  ]) {
     const text = readFileSync(path.join(repositoryRoot, each), "utf8");
     for (const [name] of text.matchAll(/\b(?:zerohop|process)_[a-z0-9_]+[a-z0-9]\b/g)) {
       assert.ok(known.has(name), `${each}: ${name}`);
@@ -91,6 +98,14 @@ test("every metric that the pages for operators name exists", () => {
     }
   }
   assert.ok(named.size > 20, "queries and alerts are made of them");
+});
+
+test("the alerts are a rule file", () => {
+  type Rules = { groups: { rules: { alert?: string; expr?: string }[] }[] };
+  const { groups } = parseYaml(deployText("prometheus-alerts.yaml")) as Rules;
+  const rules = groups.flatMap((group) => group.rules);
+  assert.ok(rules.length > 10);
+  for (const rule of rules) assert.ok(rule.alert && rule.expr, JSON.stringify(rule));
 });
 
 test("every directive that the table of other products' names offers exists", () => {

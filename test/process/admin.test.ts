@@ -389,7 +389,7 @@ describe("the port", needsOurs(), () => {
 });
 
 test("the manual's probe works as it is pasted", needsPosix("bash"), async () => {
-  const manual = readFileSync(path.join(repositoryRoot, "docs/operate/metrics.md"), "utf8");
+  const manual = readFileSync(path.join(repositoryRoot, "docs/operate.md"), "utf8");
   const probe = /^HEALTHCHECK CMD (.*)/m.exec(manual)![1]!;
   assert.doesNotMatch(probe, /\$/, "Compose would put in its own variable");
   const server = await startZeroHop({ "admin-port": await freePort() });

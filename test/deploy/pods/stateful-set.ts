@@ -161,7 +161,7 @@ export class StatefulSet {
     return parseAllDocuments(text).at(-1)!.toJS();
   }
 
-  /** The steps of docs/operate/deploy.md. */
+  /** The steps of docs/operate.md. */
   async install(): Promise<void> {
     await this.createAll();
     const addresses = this.pods.map(({ ip }) => `${ip}:6379`);
