@@ -15,7 +15,7 @@ export function render(): string {
 
 # Error codes
 
-[Troubleshooting](../operate/troubleshooting.md) explains a server's error messages.
+[Troubleshooting](../troubleshooting.md) explains a server's error messages.
 
 ## The embedded store
 

@@ -11,7 +11,7 @@ export const FOLDER_ERROR_CODES: readonly (readonly [string, string])[] = [
   ],
   [
     "`SERVER`",
-    "The server [cannot start](../operate/troubleshooting.md). A file is damaged, the disk is full, a store or plain server has the folder, or another program has taken its callers' port.",
+    "The server [cannot start](../troubleshooting.md#it-does-not-start). A file is damaged, the disk is full, a store or plain server has the folder, or another program has taken its callers' port.",
   ],
   ["`SERVER`", "The server runs in another container. Share that container's network."],
   ["`SERVER`", "The server's process is stopped. The message has its ID, so resume or kill it."],
