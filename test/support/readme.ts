@@ -5,7 +5,7 @@ import path from "node:path";
 import { repositoryRoot } from "./environment.ts";
 
 const OUTPUTS = [
-  /^42\n$/,
+  /^1\n$/,
   / if the reply to INCR visits is lost: /,
   /actor 2: DECR stock → -1\n/,
   /^paid\n$/,
