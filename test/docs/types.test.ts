@@ -36,7 +36,10 @@ after(() => removeFolder(folder));
 function check(name: string, files: ReadonlyMap<string, string>): string {
   const own = path.join(folder, name);
   mkdirSync(own, { recursive: true });
-  for (const [file, text] of files) writeFileSync(path.join(own, file), text);
+  for (const [file, text] of files) {
+    mkdirSync(path.dirname(path.join(own, file)), { recursive: true });
+    writeFileSync(path.join(own, file), text);
+  }
   const config = { compilerOptions: OPTIONS, include: ["*.ts"] };
   writeFileSync(path.join(own, "tsconfig.json"), JSON.stringify(config));
   const run = spawnSync(process.execPath, [COMPILER, "-p", own, "--pretty", "false"], {
