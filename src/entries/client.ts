@@ -5,6 +5,8 @@ export type { CallOptions } from "../api/signals.ts";
 export { ConnectionError, ReplyError } from "../client/client-errors.ts";
 export type {
   BufferListener,
+  CacheOptions,
+  CacheStats,
   CallTrace,
   Channels,
   ClientEvents,

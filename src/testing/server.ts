@@ -6,6 +6,7 @@ import { ioredisOptions } from "../embed/ioredis.ts";
 import { refused } from "../embed/options.ts";
 import type { IoredisOptions } from "../embed/types.ts";
 import { randomHex } from "../env/entropy.ts";
+import { kitChannel } from "../env/kit-channel.ts";
 import type { Endpoint, Network } from "../env/network.ts";
 import { realTime } from "../env/real-time.ts";
 import type { Sandbox } from "../env/sandbox.ts";
@@ -208,6 +209,7 @@ export class Server extends TrafficMethods implements TestServer {
     await writeSettings(runner, settings ?? origin.settings);
     if (snapshot === undefined) await runner.send([["SCRIPT", "FLUSH"]]);
     await this.replaceData(dataset);
+    kitChannel.publish({});
   }
 
   protected replaceData(dataset: Dataset): Promise<void> {
@@ -223,6 +225,7 @@ export class Server extends TrafficMethods implements TestServer {
     await site.pass(0);
     site.advance(ms);
     await site.pass(0);
+    kitChannel.publish({});
   }
 
   cutOff(): void {

@@ -156,6 +156,7 @@ test("packed, installed without a registry, and run", needsOurs(), async () => {
   for (const name of readdirSync(path.join(own, "dist")).filter((one) => one.endsWith(".cjs")))
     assert.match(readFileSync(path.join(own, "dist", name), "utf8"), /^"use strict";/, name);
   assert.match(readFileSync(path.join(own, "dist", "engine.licenses.txt"), "utf8"), /^porter2 /m);
+  assert.match(readFileSync(path.join(own, "dist", "client.licenses.txt"), "utf8"), /^lru-cache /m);
   const licenses = readFileSync(path.join(own, "dist", "admin.licenses.txt"), "utf8");
   assert.match(licenses, /^prom-client \d+\.\d+\.\d+$/m);
 

@@ -60,6 +60,8 @@ export type Errand = {
   readonly oversight?: Oversight | undefined;
   /** Told which node has answered. */
   readonly answeredBy?: ((address: string) => void) | undefined;
+  /** Told of each attempt just before it is sent: the connection, or null unless it is a primary's. */
+  readonly onSend?: ((connection: Connection | null) => void) | undefined;
   readonly prefersReplica?: boolean;
   /** A write fills this in; a read must see it. */
   readonly written?: Written | undefined;
@@ -80,6 +82,10 @@ export type CallRouter = {
   readonly writeWaits: WriteWaits;
   readonly backlog: Backlog;
   readonly directory: { readonly isCluster: boolean };
+  readonly cache: {
+    writeBegins(keys: readonly string[] | null): void;
+    writeEnds(keys: readonly string[] | null, isApart: boolean): void;
+  } | null;
   peersOf(target: Target): Peers;
   laneOf(errand: Errand): Lane;
   primaryFor(errand: Errand, hasFailed: boolean): Target;
@@ -209,6 +215,7 @@ export class Call extends Waiting implements Waiter, Part {
     const { errand, router, target } = this;
     const { awaits, oversight } = errand;
     router.begun();
+    if (errand.mayWrite) router.cache?.writeBegins(this.keys);
     if (oversight !== undefined) {
       oversight.add(this);
       oversight.isBlocking ||= awaits === "data";
@@ -340,6 +347,7 @@ export class Call extends Waiting implements Waiter, Part {
     // The outage may end between this attempt's refusal and the question that follows it.
     if (this.reason !== null && errand.isScript && mayFeign(errand.requests[0]!))
       this.retrying.wasRefusing = this.isRefusing();
+    errand.onSend?.(target.kind === "primary" ? connection : null);
     const isShort = mayWrite && hash !== undefined;
     connection.submit(isShort ? scripts.shorten(connection, hash, requests) : requests, this);
   }
@@ -415,7 +423,9 @@ export class Call extends Waiting implements Waiter, Part {
   }
 
   private finish(): void {
-    if (!this.isOver) this.router.ended();
+    if (this.isOver) return;
+    if (this.errand.mayWrite) this.router.cache?.writeEnds(this.keys, this.isApart);
+    this.router.ended();
     this.isOver = true;
   }
 

@@ -5,6 +5,7 @@
 import { kindOf } from "../../api/options.ts";
 import { nearest } from "../../base/nearest.ts";
 import { isLoopbackHost, normalAddress } from "../addresses.ts";
+import { type CacheSettings, cacheSettingsOf } from "../cache/cache-settings.ts";
 import type { Access, Credentials } from "../peers.ts";
 import { TIMEOUT_MS } from "./back-off.ts";
 import { Login } from "./login.ts";
@@ -18,6 +19,7 @@ export type ClientSettings = Omit<Access, keyof Credentials> & {
   readonly retries: number;
   readonly timeoutMs: number;
   readonly readFrom: "primary" | "replica";
+  readonly clientSideCache: CacheSettings | null;
 };
 
 type Given = Readonly<Record<string, unknown>>;
@@ -26,7 +28,7 @@ const DEFAULT_PORT = 6379;
 const RETRIES = 16;
 const KNOWN: readonly string[] = [
   ..."addressMap database db family host name password path port readFrom retries seeds".split(" "),
-  ..."socket timeoutMs tls url username".split(" "),
+  ..."clientSideCache socket timeoutMs tls url username".split(" "),
 ];
 /** Code for several environments leaves these in `socket` where it sets `tls: false`. */
 const TLS_OPTIONS: readonly string[] = [
@@ -222,6 +224,12 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
     refuse("addressMap", `is ${kindOf(addressMap)}: an object or a function`);
   // Certificates name "localhost" rather than its address.
   const defaultHost = tlsOf(sources) === undefined ? "" : "localhost";
+  const readFrom =
+    READ_FROM.get(first("readFrom") || "primary") ??
+    refuse("readFrom", 'must be "primary" or "replica"');
+  const clientSideCache = cacheSettingsOf(first("clientSideCache"));
+  if (clientSideCache !== null && readFrom === "replica")
+    refuse("clientSideCache", 'needs readFrom "primary": a replica may lag by any time');
   return {
     name: nameOf(first("name")),
     family: familyOf(first("family")),
@@ -235,8 +243,7 @@ export function settingsOf(args: readonly unknown[]): ClientSettings {
     addressMap: addressMap as Access["addressMap"],
     retries: numberOf("retries", first("retries"), RETRIES),
     timeoutMs: numberOf("timeoutMs", first("timeoutMs"), TIMEOUT_MS),
-    readFrom:
-      READ_FROM.get(first("readFrom") || "primary") ??
-      refuse("readFrom", 'must be "primary" or "replica"'),
+    readFrom,
+    clientSideCache,
   };
 }

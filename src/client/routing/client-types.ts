@@ -44,6 +44,27 @@ export type ClientOptions = Access & {
   readonly readFrom?: "primary" | "replica" | undefined;
   /** More addresses to ask when the first one does not answer. */
   readonly seeds?: readonly string[] | undefined;
+  /** Answers repeated reads from memory. `true` takes the defaults. */
+  readonly clientSideCache?: boolean | CacheOptions | undefined;
+};
+
+export type CacheOptions = {
+  /** A cached result is one that the server would have given this recently; 1000 by default. */
+  readonly maxStaleMs?: number | undefined;
+  /** The most memory that the entries take; 32 MiB by default. */
+  readonly maxBytes?: number | undefined;
+  /** Caches only the reads whose keys all begin with one of these. */
+  readonly prefixes?: readonly Text[] | undefined;
+};
+
+export type CacheStats = {
+  readonly hits: number;
+  /** Reads that the cache covers, and that have waited for a server. */
+  readonly misses: number;
+  /** Entries that were dropped because they might be out of date. */
+  readonly invalidations: number;
+  readonly entries: number;
+  readonly bytes: number;
 };
 
 type Later<Result> = [Result] extends [Generator<infer Item, void, undefined>]
@@ -197,6 +218,8 @@ export type CallTrace = {
   /** Where the call was last sent; undefined until then. */
   serverAddress: string | undefined;
   serverPort: number | undefined;
+  /** Set for a read that `clientSideCache` covers. */
+  cache?: "hit" | "miss";
 };
 
 /** Messages of this channel may have been lost between the two Unix times. */

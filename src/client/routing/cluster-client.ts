@@ -8,6 +8,7 @@ import { EMITTER_METHODS, type Emitter } from "../../env/observers.ts";
 import { settingsOf } from "./client-settings.ts";
 import type {
   BufferListener,
+  CacheStats,
   Channels,
   ClientEvents,
   ConnectOptions,
@@ -91,6 +92,12 @@ export class ClusterClient extends ClientSession {
     const { status } = this.#sender.router;
     status.isAsked = true;
     return status.isReady;
+  }
+
+  /** The counters and the size of `clientSideCache`. All are 0 without it. */
+  cacheStats(): CacheStats {
+    const none = { hits: 0, misses: 0, invalidations: 0, entries: 0, bytes: 0 };
+    return this.#sender.router.cache?.stats ?? none;
   }
 
   /** Returns a session, which reads from replicas but always sees its own writes. */

@@ -1,5 +1,6 @@
 /** Traces the application's calls, ties them to their signals, and holds them until the start. */
 import { commandChannel } from "../../env/observers.ts";
+import { ReadCache } from "../cache/read-cache.ts";
 import { isClientError } from "../client-errors.ts";
 import { commandName, keysOf } from "../command-info.ts";
 import type { Request } from "../peers.ts";
@@ -43,6 +44,7 @@ export class Intake {
       throw failure;
     }
     await this.#traits.read(this.#router);
+    this.#router.cache ??= await ReadCache.open(this.#router, this.#traits.commands);
     startup.finish();
     status.start();
   }

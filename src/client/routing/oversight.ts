@@ -42,6 +42,16 @@ export class Oversight {
     if (this.signal !== undefined) this.#parts.push(part);
   }
 
+  /** For a part that has the same trace, but ends at another signal. */
+  withSignal(signal: AbortSignal | undefined): Oversight {
+    return new Oversight(signal, this.#trace);
+  }
+
+  /** A call with several parts is a hit only if all of them are. */
+  noteCache(outcome: "hit" | "miss"): void {
+    if (this.#trace !== null && this.#trace.cache !== "miss") this.#trace.cache = outcome;
+  }
+
   noteServer(address: string): void {
     if (this.#trace === null) return;
     const { host, port } = parseAddress(address);

@@ -6,6 +6,7 @@ import { SLOTS } from "../../limits.ts";
 import { LIBRARY_NAME } from "../../protocol/farewell.ts";
 import { VERSION } from "../../version.ts";
 import { normalAddress } from "../addresses.ts";
+import type { ReadCache } from "../cache/read-cache.ts";
 import { ConnectionError, closedError, isClientError } from "../client-errors.ts";
 import { commandName, lowerWord } from "../command-info.ts";
 import type { Connection } from "../connection.ts";
@@ -60,6 +61,8 @@ export class Router implements BacklogHost {
   readonly redirectsMax: number;
   readonly startup: Startup;
   readonly settings: ClientSettings;
+  /** With `clientSideCache`, from the start on. */
+  cache: ReadCache | null = null;
   /** Connections that have said READONLY. On the others, a demoted primary redirects reads too. */
   readonly #readers: Peers;
   readonly #liveness: Liveness;
@@ -199,7 +202,7 @@ export class Router implements BacklogHost {
   }
 
   /** After a failure, a cluster's call without keys goes to a node that has answered lately. */
-  primaryFor({ slot, key }: Errand, hasFailed: boolean): Target {
+  primaryFor({ slot, key }: Pick<Errand, "key" | "slot">, hasFailed: boolean): Target {
     const { directory } = this;
     const scope = key === undefined ? undefined : directory.scopeOf(key);
     const shard =
@@ -329,6 +332,7 @@ export class Router implements BacklogHost {
 
   close(): void {
     this.#stopWatching();
+    this.cache?.close();
     this.status.close();
     this.startup.close();
     this.peers.close();

@@ -137,6 +137,16 @@ export class Sender implements SendHost {
     return this.watches.begin(keys, this.#traits.commands, oversight);
   }
 
+  isWatching(keys: readonly Word[]): boolean {
+    return this.watches.covers(keys);
+  }
+
+  sendTyped(words: Request, reading: Reading, how?: Sending): Promise<unknown> {
+    // A session reads from replicas.
+    const cache = this.#written === null ? this.router.cache : null;
+    return cache?.read(this, words, reading, how) ?? this.send([words], reading, how);
+  }
+
   /**
    * Sends commands to one node: that of `slot`, of `key`, or else of their first key. Throws at once
    * if they cannot go to one.
@@ -185,12 +195,13 @@ export class Sender implements SendHost {
       retryMs: how.retryMs,
       oversight: how.oversight,
       answeredBy: how.answeredBy,
+      onSend: how.onSend,
       prefersReplica:
         this.#prefersReplica &&
         isRead &&
         key !== undefined &&
         !first!.name.endsWith("scan") &&
-        !this.watches.covers(keys!.map(slotOf)),
+        !this.isWatching(keys!),
     };
     if (keys === null || (how.watch === undefined && (how.isWhole === true || keys.length < 2)))
       return this.router.run(this.#tracked(errand), reading);

@@ -6,7 +6,7 @@ import type { Errand } from "./call.ts";
 import type { Router } from "./router.ts";
 import type { OpenWatch } from "./watches.ts";
 
-export type Sending = Pick<Errand, "answeredBy" | "hash" | "oversight" | "retryMs"> & {
+export type Sending = Pick<Errand, "answeredBy" | "hash" | "onSend" | "oversight" | "retryMs"> & {
   readonly slot?: number;
   readonly key?: Word | undefined;
   /** The caller has checked that the first key stands for all. */
@@ -20,5 +20,7 @@ export type Sending = Pick<Errand, "answeredBy" | "hash" | "oversight" | "retryM
 export type SendHost = {
   readonly router: Router;
   send(commands: readonly Request[], reading: Reading, how?: Sending): Promise<unknown>;
+  /** Like `send`, for the command of a typed method, which the cache may answer. */
+  sendTyped(words: Request, reading: Reading, how?: Sending): Promise<unknown>;
   despiteChange(call: () => Promise<unknown>): Promise<unknown>;
 };

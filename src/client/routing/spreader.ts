@@ -53,7 +53,7 @@ export class Spreader {
   spread(call: PreparedCall, oversight?: Oversight): Promise<unknown> {
     const { words } = call;
     if (SPREAD.has(words[0]!)) return this.#spread(call, { oversight });
-    return this.#sender.send([words], call.read, oversight && { oversight });
+    return this.#sender.sendTyped(words, call.read, oversight && { oversight });
   }
 
   #spread(call: PreparedCall, how: Sending): Promise<unknown> {
@@ -62,7 +62,7 @@ export class Spreader {
     if (!SPLIT.has(name)) return this.#gather(call, () => this.#askAll(words, name, how));
     const byWriter = SPLIT_BY_WRITER.has(name) && this.#router.directory.scopes.length > 0;
     if (!byWriter && !this.#router.directory.isCluster)
-      return this.#sender.send([words], call.read, how);
+      return this.#sender.sendTyped(words, call.read, how);
     const slot = slotOf(words[1] ?? "");
     const isWhole = (): boolean =>
       !byWriter &&
@@ -71,11 +71,11 @@ export class Spreader {
       words.length <= 2 ||
       (isWhole() && !(this.#traits.hasOwners && this.#traits.takesCrossSlot))
     )
-      return this.#sender.send([words], call.read, { isWhole: true, oversight: how.oversight });
+      return this.#sender.sendTyped(words, call.read, { isWhole: true, oversight: how.oversight });
     const reading = call.asBuffers ? AS_BUFFERS : AS_TEXT;
     const send = (): Promise<unknown> =>
       isWhole()
-        ? this.#sender.send([words], reading, how)
+        ? this.#sender.sendTyped(words, reading, how)
         : this.#split(words, name, byWriter, reading, how);
     return this.#gather(call, () => this.#sender.despiteChange(send));
   }
@@ -158,7 +158,7 @@ export class Spreader {
     const places = [...groups.values()];
     const values = await Promise.all(
       places.map((group) =>
-        this.#sender.send([[command!, ...group.map((i) => keys[i]!)]], reading, how),
+        this.#sender.sendTyped([command!, ...group.map((i) => keys[i]!)], reading, how),
       ),
     );
     if (name !== "mget") return total(values);

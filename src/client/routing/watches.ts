@@ -90,8 +90,10 @@ export class Watches {
     this.#router = router;
   }
 
-  /** Watched slots are read at their primaries: a replica's value may be older than the watch. */
-  covers(slots: readonly number[]): boolean {
+  /** Watched slots are read at their primaries: a replica or the cache may lag behind the watch. */
+  covers(keys: readonly Word[]): boolean {
+    if (this.#open.size === 0) return false;
+    const slots = keys.map(slotOf);
     for (const watch of this.#open)
       if (slots.some((slot) => watch.slots.includes(slot))) return true;
     return false;
