@@ -49,7 +49,7 @@ type Check = (line: string) => string | null;
 type Step = { readonly words: readonly string[]; readonly check: Check; isDue?(): boolean };
 
 export const ONE_SHARD =
-  "The server is a node of a cluster with several shards, so a replica would lack the other shards' keys. Use zerohop/client, which reaches all shards";
+  "The server is a node of a cluster with several shards, so a replica would lack the other shards' keys. Use zerohop/client, which reaches all shards, with clientSideCache for local reads";
 
 /** Shard owners look like a cluster too, but each sends all keys. */
 function shardSteps(onShard: (reason: string) => void): Step[] {
