@@ -38,11 +38,11 @@ test("a repeated read is answered from memory until its key changes", async (t) 
   const { calls, client, store } = await setUp(t);
   store.set("ä", "1");
   for (let i = 0; i < 3; i++) assert.equal(await client.get("ä"), "1");
-  assert.deepEqual(await client.getBuffer("ä"), Buffer.from("1"));
+  for (let i = 0; i < 2; i++) assert.deepEqual(await client.getBuffer("ä"), Buffer.from("1"));
   const { bytes, ...counts } = client.cacheStats();
-  assert.deepEqual(counts, { hits: 3, misses: 1, invalidations: 0, entries: 1 });
+  assert.deepEqual(counts, { hits: 3, misses: 2, invalidations: 0, keys: 1 });
   assert.ok(bytes > 0);
-  assert.equal(calls("get"), 1);
+  assert.equal(calls("get"), 2);
   store.set("ä", "2");
   await eventually(() => client.cacheStats().invalidations === 1);
   assert.equal(client.cacheStats().bytes, 0);
@@ -62,13 +62,13 @@ test("drawn programs get the same results with and without the cache", async (t)
   assert.ok(client.cacheStats().misses > 0);
 });
 
-test("every cached command has a typed method, only reads, and names its keys", async (t) => {
+test("every cached command has a typed method, only reads, and begins with a key", async (t) => {
   const { client } = await setUp(t);
   const typed = new Set(Object.values(CODECS).map(({ command }) => command));
   for (const name of CACHED_READS.keys()) {
     const [info] = (await client.callAny("COMMAND", "INFO", name)) as string[][][];
     assert.ok(typed.has(name as string) && info![2]!.includes("readonly"), String(name));
-    assert.ok(info![8]!.length > 0, String(name));
+    assert.equal(info![3], 1, String(name));
   }
 });
 
@@ -84,7 +84,7 @@ test("a caller may change what it gets, also from a long reply", async (t) => {
     (await client.getBuffer("long"))!.fill(0);
     assert.equal(await client.get("long"), long);
   }
-  assert.equal(client.cacheStats().hits, 9);
+  assert.equal(client.cacheStats().hits, 8);
 });
 
 test("requests that differ only in where their words end are different entries", async (t) => {
@@ -94,6 +94,20 @@ test("requests that differ only in where their words end are different entries",
   assert.deepEqual(await client.mget("a 1:b"), ["3"]);
   assert.equal(await client.get("é"), "4");
   assert.equal(await client.get(Buffer.from("é", "latin1")), null);
+});
+
+test("a read of several keys ends with any of them", async (t) => {
+  const { client, store } = await setUp(t);
+  const binary = Buffer.of(255);
+  for (const key of ["a", "b", binary]) {
+    const before = client.cacheStats();
+    for (let i = 0; i < 2; i++) await client.mget("a", "b", binary);
+    assert.ok(client.cacheStats().hits > before.hits);
+    store.set(key, "new");
+    await eventually(() => client.cacheStats().invalidations > before.invalidations);
+    assert.deepEqual(await client.mget("a", "b", binary), store.mget("a", "b", binary));
+  }
+  assert.equal(await client.get(Buffer.of(254)), null);
 });
 
 test("concurrent misses share one request, which one abort does not end", async (t) => {
@@ -129,7 +143,7 @@ test("errors, and reads that depend on time or chance, are not cached", async (t
     await Promise.all([client.multi().scard("s").exec(), client.session().scard("s")]);
   }
   assert.deepEqual(["get", "ttl", "srandmember", "scard"].map(calls), [2, 2, 2, 6]);
-  assert.equal(client.cacheStats().entries, 0);
+  assert.equal(client.cacheStats().keys, 0);
 });
 
 test("with prefixes, other keys are neither cached nor tracked", async (t) => {
@@ -166,7 +180,7 @@ test("entries end with their connection, and a closed client serves none", async
   const { client, server } = await setUp(t);
   await client.get("k");
   await server.restart();
-  await eventually(() => client.cacheStats().entries === 0);
+  await eventually(() => client.cacheStats().keys === 0);
   await client.get("k");
   client.close();
   await assert.rejects(client.get("k"), { code: "CLOSED" });
@@ -247,7 +261,7 @@ test("a reply that would displace too much is not kept", async (t) => {
   const { client, store } = await setUp(t, { ...LONG, maxBytes: 80_000 });
   store.mset({ small: "v", large: "v".repeat(10_000) });
   await Promise.all([client.get("small"), client.get("large")]);
-  assert.equal(client.cacheStats().entries, 1);
+  assert.equal(client.cacheStats().keys, 1);
 });
 
 test("wrong options are refused by name", () => {

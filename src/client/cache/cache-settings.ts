@@ -1,12 +1,10 @@
 /** Checks the option `clientSideCache`. */
 import { kindOf } from "../../api/options.ts";
-import { isUint8Array } from "../../api/words.ts";
-import { toBinary } from "../../base/bytes.ts";
 
 export type CacheSettings = {
   readonly maxStaleMs: number;
   readonly maxBytes: number;
-  /** Binary strings. Null stands for all keys. */
+  /** Null stands for all keys. */
   readonly prefixes: readonly string[] | null;
 };
 
@@ -23,9 +21,9 @@ function countOf(name: string, value: unknown): number {
 }
 
 function prefixesOf(given: unknown): string[] {
-  const isText = (each: unknown): boolean => typeof each === "string" || isUint8Array(each);
-  if (Array.isArray(given) && given.length > 0 && given.every(isText)) return given.map(toBinary);
-  return refuse("prefixes", "must be an array of one or more strings or Buffers");
+  const isText = (each: unknown): boolean => typeof each === "string";
+  if (Array.isArray(given) && given.length > 0 && given.every(isText)) return [...given];
+  return refuse("prefixes", "must be an array of one or more strings");
 }
 
 /** Null if the cache is off. */

@@ -38,7 +38,7 @@ export class Lease {
   /** "tracking": the user or the server allows no renewal. "useless": it allows no tracking. */
   state: "renewable" | "tracking" | "useless" = "renewable";
   readonly #host: LeaseHost;
-  #asked: Moment | "in flight" | null = null;
+  #asked: Moment | "in flight" = "in flight";
   /** The digests of the last renewal. Null if a check has failed. */
   #digests: string | null = null;
 
@@ -49,7 +49,7 @@ export class Lease {
     void connection.ended.then(() => host.invalidate(null, this));
     this.#require(["CLIENT", "TRACKING", "ON", ...(host.optsIn ? ["OPTIN"] : [])]);
     // Later renewals compare with the answers from before the first read.
-    this.renew(key, new Moment());
+    this.renew(key, new Moment(), true);
   }
 
   /** Called just before a read is sent. */
@@ -82,18 +82,18 @@ export class Lease {
     this.connection.request(words, this.#host.patienceMs).then(judge, () => {});
   }
 
-  /** Sends a renewal if one is due. `key` is one that the node should serve. */
-  renew(key: Word, now: Moment): void {
-    const asked = this.#asked;
-    if (this.state !== "renewable" || asked === "in flight") return;
-    if (asked !== null && now.msSince(asked) < this.#host.renewalMs) return;
+  isDue(now: Moment): boolean {
+    return this.#asked !== "in flight" && now.msSince(this.#asked) >= this.#host.renewalMs;
+  }
+
+  /** `key` is one that the node should serve. */
+  renew(key: Word, now: Moment, isFirst = false): void {
     this.#asked = "in flight";
     const checks = this.#host.checks();
     void this.#ask([["EXISTS", key], ...checks.map(({ question }) => question)]).then((replies) => {
       if (replies === null) return;
       const [read, ...answers] = replies;
-      if (this.compare(checks, answers, asked === null) && this.isServing(read!))
-        this.renewed = now;
+      if (this.compare(checks, answers, isFirst) && this.isServing(read!)) this.renewed = now;
       this.#asked = now;
     });
   }

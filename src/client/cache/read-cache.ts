@@ -9,24 +9,23 @@
  */
 import type { LRUCache } from "lru-cache";
 import type { Reading } from "../../api/reply-decoder.ts";
-import { toBinary } from "../../base/bytes.ts";
+import { fromBinary } from "../../base/bytes.ts";
 import { kitChannel } from "../../env/kit-channel.ts";
 import { warnOnce } from "../../env/warn-once.ts";
 import { type CommandInfo, keysOf } from "../command-info.ts";
 import type { Connection, Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
-import type { Errand, Target } from "../routing/call.ts";
+import type { Errand, Follower, Target } from "../routing/call.ts";
 import type { ClientSettings } from "../routing/client-settings.ts";
 import type { CacheStats } from "../routing/client-types.ts";
 import { type Directory, slotOf } from "../routing/directory.ts";
 import type { CacheSettings } from "./cache-settings.ts";
 import { CACHED_READS, expiryQuestions } from "./cached-reads.ts";
-import { Entries, type Entry, idOf } from "./entries.ts";
-import { AS_KEPT, decode, type KeptReply } from "./kept-reply.ts";
+import { Entry } from "./entry.ts";
+import { idOf, KeyTable, nameOf } from "./key-table.ts";
 import { Lease, type LeaseHost } from "./lease.ts";
 import { Moment } from "./moment.ts";
 import { checksFor } from "./node-checks.ts";
-import { SharedRead } from "./shared-read.ts";
 
 /** What the cache needs of the `Router`. */
 type Router = {
@@ -37,7 +36,7 @@ type Router = {
   connectionTo(address: string): Connection | null;
 };
 
-type Sending = Pick<Errand, "onSend" | "oversight"> & { readonly isWhole?: boolean };
+type Sending = Pick<Errand, "follower" | "oversight"> & { readonly isWhole?: boolean };
 
 /** What it needs of the `Sender`. */
 type SendHost = {
@@ -45,27 +44,11 @@ type SendHost = {
   isWatching(keys: readonly Word[]): boolean;
 };
 
-/** One typed read. */
-type Read = {
-  readonly id: string;
-  readonly words: Request;
-  readonly keys: readonly Word[];
-  readonly reading: Reading;
-  readonly how: Sending | undefined;
-  readonly now: Moment;
-};
-
-function binaryOf(key: Word): string {
-  if (typeof key === "object") return toBinary(key);
-  const text = String(key);
-  return Buffer.byteLength(text) === text.length ? text : toBinary(text);
-}
-
 export class ReadCache {
   readonly #router: Router;
   readonly #commands: CommandInfo;
   readonly #settings: CacheSettings;
-  readonly #entries: Entries;
+  readonly #table: KeyTable;
   readonly #leases = new WeakMap<Connection, Lease>();
   readonly #leaseHost: LeaseHost;
   readonly #counts = { hits: 0, misses: 0, invalidations: 0 };
@@ -79,14 +62,14 @@ export class ReadCache {
     const settings = (this.#settings = clientSideCache!);
     this.#router = router;
     this.#commands = commands;
-    const entries = (this.#entries = new Entries(Lru, settings.maxBytes));
+    const table = (this.#table = new KeyTable(Lru, settings.maxBytes));
     this.#leaseHost = {
       patienceMs: router.settings.timeoutMs,
       renewalMs: settings.maxStaleMs / 2,
       optsIn: settings.prefixes !== null,
       checks: () => checksFor(router.directory, login.current().username ?? "default"),
       invalidate: (keys, lease) => {
-        if (keys === null) this.#counts.invalidations += entries.dropAll(lease);
+        if (keys === null) this.#counts.invalidations += table.dropAll(lease);
         else this.#dropKeys(keys);
       },
     };
@@ -105,22 +88,45 @@ export class ReadCache {
   }
 
   get stats(): CacheStats {
-    return { ...this.#counts, entries: this.#entries.count, bytes: this.#entries.bytes };
+    return { ...this.#counts, keys: this.#table.keys, bytes: this.#table.bytes };
   }
 
   /** Null for a call that the cache leaves alone. */
   read(host: SendHost, words: Request, reading: Reading, how?: Sending): Promise<unknown> | null {
-    if (!CACHED_READS.has(words[0]!) || this.#wideWrites > 0) return null;
-    const keys = keysOf(this.#commands.of(words), words);
-    if (keys.length === 0 || host.isWatching(keys)) return null;
-    const read: Read = { id: idOf(words), words, keys, reading, how, now: new Moment() };
-    const entry = this.#entries.kept(read.id);
-    if (entry === undefined || !this.isRouted(entry, keys[0]!) || !this.isFresh(entry, read.now))
-      return this.#miss(host, read, entry !== undefined);
+    const key = words[1];
+    // Any word may be a key, and a read that passes the cache is never wrong.
+    if (!CACHED_READS.has(words[0]!) || key === undefined || host.isWatching(words)) return null;
+    if (this.#wideWrites > 0) return null;
+    const id = idOf(words);
+    const now = new Moment();
+    const old = this.#table.find(typeof key === "string" ? key : nameOf(key), id, reading);
+    if (!old?.hasResult || !this.isRouted(old, key) || !this.isFresh(old, now))
+      return this.#miss(host, words, new Entry(id, reading, now), how, old);
     this.#counts.hits++;
     how?.oversight?.noteCache("hit");
-    this.#prolong(entry, read);
-    return Promise.resolve(decode(entry.reply!, reading));
+    this.#prolong(old, words, now);
+    return Promise.resolve(old.result());
+  }
+
+  #miss(
+    host: SendHost,
+    words: Request,
+    entry: Entry,
+    how: Sending | undefined,
+    old: Entry | undefined,
+  ): Promise<unknown> | null {
+    const result =
+      old?.request && this.vouches(old.sent, entry.sent)
+        ? old.join(how?.oversight)
+        : this.#send(host, words, entry, how, old !== undefined);
+    if (result === null) return null;
+    this.#counts.misses++;
+    how?.oversight?.noteCache("miss");
+    return result;
+  }
+
+  #covers(name: string): boolean {
+    return this.#settings.prefixes?.some((prefix) => name.startsWith(prefix)) ?? true;
   }
 
   /** Whether an uncached read would go to the entry's connection. */
@@ -128,7 +134,7 @@ export class ReadCache {
     const router = this.#router;
     const slot = router.directory.isCluster ? slotOf(key) : 0;
     const { address } = router.primaryFor({ key, slot }, false);
-    return router.connectionTo(address) === lease!.connection;
+    return router.connectionTo(address) === lease?.connection;
   }
 
   isFresh({ expiry, lease, sent }: Entry, now: Moment): boolean {
@@ -144,51 +150,54 @@ export class ReadCache {
   }
 
   /** Asks, in the background, what a later read of this entry will need to know. */
-  #prolong(entry: Entry, { keys, now, words }: Read): void {
-    const lease = entry.lease!;
-    if (lease.state !== "renewable" || entry.expiry === "unknown") return;
-    if (entry.expiry === "unasked") {
-      entry.expiry = "unknown";
-      const questions = expiryQuestions(this.#commands, words, keys, entry.reply!);
-      if (questions === null) return;
-      void lease.expiryOf(questions).then((expiry) => (entry.expiry = expiry ?? "unknown"));
-    }
-    lease.renew(keys[0]!, now);
+  #prolong(entry: Entry, words: Request, now: Moment): void {
+    const { lease } = entry;
+    if (lease?.state !== "renewable" || entry.expiry === "unknown") return;
+    if (entry.expiry === "unasked") this.#askExpiry(entry, words);
+    if (lease.isDue(now)) lease.renew(words[1]!, now);
   }
 
-  #miss(host: SendHost, read: Read, wasKept: boolean): Promise<unknown> | null {
-    const { how, id, now, reading } = read;
-    const { prefixes } = this.#settings;
-    const keys = read.keys.map(binaryOf);
-    if (prefixes !== null && !keys.every((key) => prefixes.some((one) => key.startsWith(one))))
-      return null;
-    this.#counts.misses++;
-    how?.oversight?.noteCache("miss");
-    const other = this.#entries.inFlight(id);
-    if (other !== undefined && !other.read.isAborted && this.vouches(other.entry.sent, now)) {
-      other.read.join(how?.oversight);
-      return other.read.reply.then((reply) => decode(reply, reading));
-    }
-    const entry: Entry = { id, keys, sent: now, lease: null, reply: null, expiry: "unasked" };
-    const onSend = (connection: Connection | null): void => {
-      entry.lease = connection && this.#leaseOf(connection, read.keys[0]!);
-      entry.lease?.track();
+  #askExpiry(entry: Entry, words: Request): void {
+    entry.expiry = "unknown";
+    const questions = expiryQuestions(this.#commands, words, entry);
+    if (questions === null) return;
+    void entry.lease!.expiryOf(questions).then((expiry) => (entry.expiry = expiry ?? "unknown"));
+  }
+
+  #send(
+    host: SendHost,
+    words: Request,
+    entry: Entry,
+    how: Sending | undefined,
+    isRepeated: boolean,
+  ): Promise<unknown> | null {
+    const names = keysOf(this.#commands.of(words), words).map(nameOf);
+    if (names.length === 0 || !names.every((name) => this.#covers(name))) return null;
+    const countResult = this.#table.add(names, entry);
+    const reading: Reading = (decoder) => {
+      const value = entry.take(decoder);
+      countResult();
+      return value;
     };
-    const shared = new SharedRead(how?.oversight, (oversight) =>
-      host.send([read.words], AS_KEPT, { isWhole: how?.isWhole === true, oversight, onSend }),
-    );
-    this.#entries.begin(entry, shared);
-    const answered = (reply: KeptReply): unknown => {
-      const { lease } = entry;
-      if (!lease?.connection.isOpen || lease.state === "useless") this.#entries.drop(entry);
-      else if (this.#entries.keep(entry, reply) && wasKept)
-        this.#prolong(entry, { ...read, now: new Moment() });
-      return decode(reply, reading);
+    const follower: Follower = {
+      sending: (connection) => {
+        entry.lease = connection && this.#leaseOf(connection, words[1]!);
+        entry.lease?.track();
+      },
+      ended: () => {
+        if (!entry.hasResult || entry.lease?.state === "useless") this.#table.drop(names[0]!);
+        else if (isRepeated) this.#prolong(entry, words, new Moment());
+      },
     };
-    return shared.reply.then(answered, (error: unknown) => {
-      this.#entries.drop(entry);
+    const isWhole = how?.isWhole === true;
+    try {
+      return entry.start(how?.oversight, (oversight) =>
+        host.send([words], reading, { follower, isWhole, oversight }),
+      );
+    } catch (error) {
+      follower.ended();
       throw error;
-    });
+    }
   }
 
   #leaseOf(connection: Connection, key: Word): Lease {
@@ -198,8 +207,9 @@ export class ReadCache {
     );
   }
 
+  /** Takes binary strings. */
   #dropKeys(keys: readonly string[]): void {
-    for (const key of keys) this.#counts.invalidations += this.#entries.dropKey(key);
+    for (const key of keys) if (this.#table.drop(fromBinary(key))) this.#counts.invalidations++;
   }
 
   /** Later reads of the keys miss, and so queue behind the write. Null stands for any key. */
@@ -217,11 +227,11 @@ export class ReadCache {
   }
 
   readonly #clear = (): void => {
-    this.#counts.invalidations += this.#entries.dropAll();
+    this.#counts.invalidations += this.#table.dropAll();
   };
 
   close(): void {
     kitChannel.unsubscribe(this.#clear);
-    this.#entries.dropAll();
+    this.#table.dropAll();
   }
 }

@@ -36,6 +36,13 @@ import type { WriteWaits } from "./write-waits.ts";
 /** A session's last write to a slot. Without a token, only the primary is sure to have it. */
 export type Written = { token: string | null };
 
+/** Hears how a call goes, before its caller does. */
+export type Follower = {
+  /** An attempt is about to be sent: on this connection, or with null to another than a primary. */
+  sending(connection: Connection | null): void;
+  ended(): void;
+};
+
 export type Errand = {
   /** One command, or a transaction from MULTI to EXEC. */
   readonly requests: readonly Request[];
@@ -60,8 +67,7 @@ export type Errand = {
   readonly oversight?: Oversight | undefined;
   /** Told which node has answered. */
   readonly answeredBy?: ((address: string) => void) | undefined;
-  /** Told of each attempt just before it is sent: the connection, or null unless it is a primary's. */
-  readonly onSend?: ((connection: Connection | null) => void) | undefined;
+  readonly follower?: Follower | undefined;
   readonly prefersReplica?: boolean;
   /** A write fills this in; a read must see it. */
   readonly written?: Written | undefined;
@@ -347,7 +353,7 @@ export class Call extends Waiting implements Waiter, Part {
     // The outage may end between this attempt's refusal and the question that follows it.
     if (this.reason !== null && errand.isScript && mayFeign(errand.requests[0]!))
       this.retrying.wasRefusing = this.isRefusing();
-    errand.onSend?.(target.kind === "primary" ? connection : null);
+    errand.follower?.sending(target.kind === "primary" ? connection : null);
     const isShort = mayWrite && hash !== undefined;
     connection.submit(isShort ? scripts.shorten(connection, hash, requests) : requests, this);
   }
@@ -425,6 +431,7 @@ export class Call extends Waiting implements Waiter, Part {
   private finish(): void {
     if (this.isOver) return;
     if (this.errand.mayWrite) this.router.cache?.writeEnds(this.keys, this.isApart);
+    this.errand.follower?.ended();
     this.router.ended();
     this.isOver = true;
   }

@@ -54,16 +54,16 @@ export type CacheOptions = {
   /** The most memory that the entries take; 32 MiB by default. */
   readonly maxBytes?: number | undefined;
   /** Caches only the reads whose keys all begin with one of these. */
-  readonly prefixes?: readonly Text[] | undefined;
+  readonly prefixes?: readonly string[] | undefined;
 };
 
 export type CacheStats = {
   readonly hits: number;
   /** Reads that the cache covers, and that have waited for a server. */
   readonly misses: number;
-  /** Entries that were dropped because they might be out of date. */
+  /** Keys whose results were dropped because they might be out of date. */
   readonly invalidations: number;
-  readonly entries: number;
+  readonly keys: number;
   readonly bytes: number;
 };
 

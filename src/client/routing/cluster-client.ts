@@ -96,7 +96,7 @@ export class ClusterClient extends ClientSession {
 
   /** The counters and the size of `clientSideCache`. All are 0 without it. */
   cacheStats(): CacheStats {
-    const none = { hits: 0, misses: 0, invalidations: 0, entries: 0, bytes: 0 };
+    const none = { hits: 0, misses: 0, invalidations: 0, keys: 0, bytes: 0 };
     return this.#sender.router.cache?.stats ?? none;
   }
 

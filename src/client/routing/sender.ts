@@ -195,7 +195,7 @@ export class Sender implements SendHost {
       retryMs: how.retryMs,
       oversight: how.oversight,
       answeredBy: how.answeredBy,
-      onSend: how.onSend,
+      follower: how.follower,
       prefersReplica:
         this.#prefersReplica &&
         isRead &&

@@ -6,7 +6,7 @@ import type { Errand } from "./call.ts";
 import type { Router } from "./router.ts";
 import type { OpenWatch } from "./watches.ts";
 
-export type Sending = Pick<Errand, "answeredBy" | "hash" | "onSend" | "oversight" | "retryMs"> & {
+export type Sending = Pick<Errand, "answeredBy" | "follower" | "hash" | "oversight" | "retryMs"> & {
   readonly slot?: number;
   readonly key?: Word | undefined;
   /** The caller has checked that the first key stands for all. */
