@@ -11,6 +11,7 @@ import { EXIT_FAILED, failure } from "../exit.ts";
 import { DEFAULTS, UsageError } from "../options.ts";
 import { planServer } from "../server.ts";
 import { formatTable } from "../table.ts";
+import { cache } from "./cache.ts";
 import { clients } from "./clients.ts";
 import { type Experiment, formatWhole, type Side } from "./experiment.ts";
 import { failover } from "./failover.ts";
@@ -19,7 +20,7 @@ import { routing } from "./routing.ts";
 import { skew } from "./skew.ts";
 import { slots } from "./slots.ts";
 
-const EXPERIMENTS: readonly Experiment[] = [routing, slots, moves, skew, failover, clients];
+const EXPERIMENTS: readonly Experiment[] = [routing, slots, moves, skew, failover, clients, cache];
 const USUAL: readonly Experiment[] = EXPERIMENTS.filter(({ isOnRequest }) => !isOnRequest);
 const HELP: readonly string[] = [
   "npm run lab -- [EXPERIMENT…] [OPTION…]",
