@@ -5,8 +5,8 @@ import type { Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
 
 /**
- * What can expire under a result: its keys, also the fields that the request names or that the reply
- * lists, or also fields that neither names. A hash ends with its last field.
+ * What can expire under a result: its keys, also the fields that the request names or that the
+ * reply lists, or also fields that neither names. A hash ends with its last field.
  */
 type Expiring = "keys" | "named fields" | "listed fields" | "unknown fields";
 
