@@ -23,7 +23,8 @@ export const KEYS: readonly string[] = ["string", "hash", "expiring"].flatMap((k
 );
 
 type Value = string | null;
-type Span = { readonly fromMs: number; untilMs: number };
+/** `next` is what the witness saw instead, for the report of a stale read. */
+type Span = { readonly fromMs: number; untilMs: number; next?: Value };
 type Hit = { readonly key: string; readonly value: Value; readonly atMs: number };
 
 const isHash = (key: string): boolean => key.includes("hash");
@@ -38,6 +39,8 @@ export class Oracle {
   readonly #endMs = new Map<string, number>();
   /** By port and key: what the witness saw last. A frozen node serves nothing. */
   readonly #seen = new Map<number, Map<string, { value: Value; span: Span }> | "frozen">();
+  /** By port: when the last round of the witness began, or the node was thawed. */
+  readonly #lookedMs = new Map<number, number>();
   readonly #witnessed = new Set<string>();
   readonly #hits: Hit[] = [];
   readonly #missedWrites: string[] = [];
@@ -139,6 +142,7 @@ export class Oracle {
     const keys = KEYS.filter((key) => !isExpiring(key));
     let connection = null as Connection | null;
     for (; !this.#isOver; await delay(POLL_MS)) {
+      const beganMs = now();
       if (!connection?.isOpen)
         connection = await Connection.open({ host: "127.0.0.1", port }).catch(() => null);
       const look = async (key: string): Promise<void> => {
@@ -148,21 +152,24 @@ export class Oracle {
         else this.#saw(port, key, reply.mark === "nil" ? null : stringOf(reply));
       };
       await Promise.all(keys.map(look));
+      this.#lookedMs.set(port, Math.max(beganMs, this.#lookedMs.get(port) ?? 0));
     }
     connection?.close();
   }
 
-  /** A value counts as served until the node is seen to answer otherwise. */
+  /** A value counts as served between the two rounds in which the node answers otherwise. */
   #saw(port: number, key: string, value: Value | undefined): void {
     const seen = this.#seen.getOrInsert(port, new Map());
     if (seen === "frozen") return;
     const last = seen.get(key);
     if (last?.value === value) return;
-    if (last !== undefined) last.span.untilMs = now();
+    if (last !== undefined)
+      Object.assign(last.span, { untilMs: now(), next: value === undefined ? "no answer" : value });
     seen.delete(key);
     if (value === undefined) return;
     this.#witnessed.add(`${key} ${value}`);
-    seen.set(key, { value, span: this.#note(key, value, { fromMs: now(), untilMs: Infinity }) });
+    const fromMs = this.#lookedMs.get(port) ?? 0;
+    seen.set(key, { value, span: this.#note(key, value, { fromMs, untilMs: Infinity }) });
   }
 
   /** The node must be frozen already, and stay so until `work` ends. */
@@ -170,6 +177,7 @@ export class Oracle {
     for (const key of KEYS) this.#saw(port, key, undefined);
     this.#seen.set(port, "frozen");
     await work().finally(() => this.#seen.delete(port));
+    this.#lookedMs.set(port, now());
   }
 
   #staleMsOf({ atMs, key, value }: Hit): number {
@@ -190,7 +198,9 @@ export class Oracle {
   assertFresh(story: string): string {
     const judged = this.#hits.map((hit) => ({ ...hit, staleMs: this.#staleMsOf(hit) }));
     const stale = judged.filter(({ staleMs }) => staleMs > MAX_STALE_MS);
-    const faults = [...this.#missedWrites, ...stale.map((hit) => JSON.stringify(hit))];
+    const describe = (hit: Hit): string =>
+      JSON.stringify({ ...hit, served: this.#served.get(`${hit.key} ${hit.value}`)?.slice(-6) });
+    const faults = [...this.#missedWrites, ...stale.map(describe)];
     assert.ok(faults.length === 0, `${faults.length} stale reads: ${faults.slice(0, 5)}; ${story}`);
     assert.ok(judged.length > 100, `only ${judged.length} hits; ${story}`);
     const worstMs = judged.reduce((worst, { staleMs }) => Math.max(worst, staleMs), 0);
