@@ -109,6 +109,8 @@ const ENTRIES: readonly Entry[] = [
   kitDoor("jest-upstash", { commonJs: true, setupPath: "./jest/upstash", wholeExport: "setup" }),
   kitDoor("vitest-upstash", { setupPath: "./vitest/upstash" }),
   kitDoor("vitest-plugin", { commonJs: true, subpath: "./vitest/plugin" }),
+  kitDoor("vitest-root", {}),
+  kitDoor("real-redis", { commonJs: true, setupPath: "./real-redis" }),
   jestPreset("register", "./register"),
   jestPreset("jest", "./jest"),
   jestPreset("jest-upstash", "./jest/upstash"),

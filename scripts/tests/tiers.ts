@@ -49,6 +49,7 @@ const MAIN: readonly string[] = [
 const LONG_IN_FULL: readonly string[] = [
   ...["test/cluster/kills.", "test/cluster/spanning.", "test/process/admin."],
   ...["test/soak/", "test/compat/members."],
+  ...["test/testing/runner-configurations.", "test/testing/race-corpus."],
 ];
 
 /** Random tests whose long forms have larger sizes or fixed cases, and not only more rounds. */

@@ -1,6 +1,4 @@
 /** What Jest's main process loads for `preset: "zerohop/jest"`. */
 import { kit } from "./kit.ts";
 
-kit.guardRunner();
-
-export const preset: { setupFiles: string[] } = { setupFiles: ["zerohop/jest"] };
+export const preset: object = kit.guardJest("zerohop/jest");

@@ -4,7 +4,7 @@
  *
  * The kit takes `Date` and the environment from each test file's global object.
  */
-import { outsideSandbox, PROGRAM } from "../env/engine-loader.ts";
+import { outsideSandbox, ownFolder, PROGRAM } from "../env/engine-loader.ts";
 import type { Sandbox } from "../env/sandbox.ts";
 import { globalServer } from "../testing/current-server.ts";
 import { LazyEngine } from "../testing/lazy-engine.ts";
@@ -13,7 +13,14 @@ import { placeOf } from "../testing/redirect/addresses.ts";
 import { DropIn } from "../testing/redirect/drop-in.ts";
 import { type HasEnded, Redirect } from "../testing/redirect/redirect.ts";
 import type { Route } from "../testing/redirect/routes.ts";
+import { type JestPreset, jestPreset } from "../testing/system/jest-run.ts";
 import { intoSandbox } from "../testing/system/realm.ts";
+import {
+  ROOT_CHECK_FILE,
+  settleVitest,
+  tellsPlugins,
+  type Vitest,
+} from "../testing/system/vitest-run.ts";
 import type {
   ClusterOptions,
   RedisAddress,
@@ -30,8 +37,12 @@ type Kit = {
   globalServer(): TestServer;
   beginPreset(hasHttp: boolean, hasEnded?: HasEnded): Promise<void>;
   register(hasEnded: HasEnded): void;
-  /** For the main process of Jest or Vitest. */
-  guardRunner(): void;
+  /** For Jest's main process. Returns the preset with this setup file. */
+  guardJest(line: string): JestPreset;
+  /** For Vitest's main process. Takes a project's folder, or null for the root. */
+  guardVitest(project: string | null): void;
+  followVitest(vitest: Vitest): void;
+  vitestRootCheck(): string;
   serverAt(address?: RedisAddress | readonly RedisAddress[]): TestServer;
   route(addresses: readonly RedisAddress[], route: Route): void;
   /** True if the project's "ioredis" can be replaced by the drop-in. */
@@ -59,7 +70,19 @@ export function kitFor(sandbox: Sandbox): Kit {
       return presets.begin(sandbox, hasHttp);
     },
     register: (hasEnded) => redirect.register(sandbox, "register", hasEnded),
-    guardRunner: () => redirect.register(sandbox, "runner", () => undefined),
+    guardJest(line) {
+      redirect.guardJest(sandbox);
+      return jestPreset(line);
+    },
+    guardVitest(project) {
+      // Vitest also reads the projects that it will not run. Those that run call `followVitest`.
+      const file = redirect.guardRunner(sandbox);
+      if (project === null || !tellsPlugins(project)) file.runnerClaim = "all";
+    },
+    followVitest(vitest) {
+      redirect.guardRunner(sandbox).runnerClaim = settleVitest(vitest);
+    },
+    vitestRootCheck: () => `${ownFolder()}/${ROOT_CHECK_FILE}`,
     serverAt: (address) => redirect.activeFile(sandbox, "serverAt", false).servers.forTest(address),
     route(addresses, route) {
       const method = route === "memory" ? "intercept" : "passThrough";

@@ -27,7 +27,7 @@ net.Socket.prototype.connect = function (...values) {
   const [first, second] = values.flat();
   const { host, path, port } =
     typeof first === "object" ? first : { port: first, host: typeof second === "string" && second };
-  const isOwn = isLocal(host) && (port >= 32768 || port === globalThis.ownPort);
+  const isOwn = isLocal(host) && (port >= 32768 || port === globalThis.ownPort || port == process.env.OWN_PORT);
   if (!path && !isOwn) stop(host + ":" + port);
   return connect.apply(this, values);
 };
@@ -92,21 +92,32 @@ export class Project {
     }
   }
 
-  /** Runs Node, which must succeed with that many connections to the listener. Returns its output. */
-  async run(words: readonly string[], dials = 0, within = "."): Promise<string> {
+  /** Runs Node, with these variables added. */
+  async attempt(
+    words: readonly string[],
+    variables: Readonly<Record<string, string>> = {},
+    within = ".",
+  ): Promise<{ code: number | null; output: string }> {
     const { folder } = this;
     const environment = {
       NO_COLOR: "1",
       NODE_TEST_CONTEXT: undefined,
       NODE_OPTIONS: `--require ${JSON.stringify(path.join(folder, "guard.cjs"))}`,
       REAL_PORT: String(this.realPort),
+      ...variables,
     };
-    this.dials = 0;
     const options = { folder: path.join(folder, within), environment, limitMs: 300_000 };
     const { code, stderr, stdout } = await runProgram(process.execPath, words, options);
     const output = stdout + stderr;
-    assert.equal(code, 0, output);
     assert.doesNotMatch(output, /ESCAPED/);
+    return { code, output };
+  }
+
+  /** Runs Node, which must succeed with that many connections to the listener. Returns its output. */
+  async run(words: readonly string[], dials = 0, within = "."): Promise<string> {
+    this.dials = 0;
+    const { code, output } = await this.attempt(words, {}, within);
+    assert.equal(code, 0, output);
     assert.equal(this.dials, dials, "connections to the real server");
     return output;
   }

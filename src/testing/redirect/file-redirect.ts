@@ -2,6 +2,7 @@
 
 import { StoreError } from "../../api/errors.ts";
 import { forgetClosedKitListeners, kitListenerAt } from "../../env/kit-listeners.ts";
+import { warnApplication } from "../../env/log.ts";
 import { setFakeTimer } from "../../env/same-turn.ts";
 import { type Sandbox, vitestFileOf } from "../../env/sandbox.ts";
 import { globalServer, hasGlobalServer } from "../current-server.ts";
@@ -9,6 +10,7 @@ import type { LazyEngine } from "../lazy-engine.ts";
 import type { Dial, Dialed } from "../system/dial-hooks.ts";
 import { DialedSocket } from "../system/memory-socket-dial.ts";
 import { refusedError } from "../system/refused-error.ts";
+import type { Claim } from "../system/runner-projects.ts";
 import type { TestServer } from "../types.ts";
 import { addressOf, databaseOf, type Place } from "./addresses.ts";
 import { ClusterSeeds } from "./cluster-seeds.ts";
@@ -22,6 +24,10 @@ import { Routes } from "./routes.ts";
  */
 export type Line = "register" | "ioredis" | "preset" | "runner";
 
+const UNKNOWN_OWNER =
+  "ZeroHop cannot tell whose connection this is, since projects with and without it have global " +
+  "hooks. Call passThrough(address) there for a real server, or intercept(address) for one in memory";
+
 export class FileRedirect {
   readonly sandbox: Sandbox;
   readonly servers: FileServers;
@@ -34,7 +40,10 @@ export class FileRedirect {
   hasDropIn = false;
   /** Kept, since the runner may dismantle the sandbox of a finished file. */
   env: NodeJS.ProcessEnv;
+  /** Counts only for `isRunner`. */
+  runnerClaim: Claim = "none";
   private vitestFile: string | undefined;
+  private hasWarned = false;
 
   constructor(engine: LazyEngine, sandbox: Sandbox) {
     this.sandbox = sandbox;
@@ -44,6 +53,25 @@ export class FileRedirect {
       beforeInput: () => this.followRunner(),
       standingFor: (place) => this.globalServerAt(place),
     });
+  }
+
+  /** True for a runner's main process, unless a global hook has loaded a line of its own. */
+  get isRunner(): boolean {
+    return this.lines.size === 1 && this.lines.has("runner");
+  }
+
+  get claim(): Claim {
+    return this.isRunner ? this.runnerClaim : "all";
+  }
+
+  /** Why this place gets no server in memory, although it is not down; or undefined. */
+  refusalAt(place: Place): string | undefined {
+    if (this.isFinished) return "the client's test file has ended";
+    if (this.claim !== "unknown" || this.routes.of(place) === "memory") return undefined;
+    // A client that retries reports another error in the end.
+    if (!this.hasWarned) warnApplication(UNKNOWN_OWNER);
+    this.hasWarned = true;
+    return UNKNOWN_OWNER;
   }
 
   /** The server of a preset or of `startGlobalServer`, if the clients of this place reach it. */
@@ -99,9 +127,9 @@ export class FileRedirect {
     // Jest's fake `nextTick` dials within a timer call, which would end for want of a next timer.
     this.servers.defer(setFakeTimer(this.sandbox, () => {}));
     const socket = new DialedSocket(options, isTls, this.servers.defer);
-    const server = this.isFinished || decision === "closed" ? null : this.servers.at(place);
+    const reason = this.refusalAt(place);
+    const server = reason !== undefined || decision === "closed" ? null : this.servers.at(place);
     if (server === null || server.isDown) {
-      const reason = this.isFinished ? "the client's test file has ended" : undefined;
       socket.refuse(refusedError(place, reason));
       return socket;
     }

@@ -21,11 +21,13 @@ export function provideFolderServers(file: FileRedirect, engine: LazyEngine): vo
     if (file.isFinished) throw new StoreError("CLOSED The caller's test file has ended");
     const place = folderPlace(dir);
     file.followRunner();
-    if (file.routes.of(place) === "network") {
+    if (file.routes.of(place) === "network" || file.claim === "none") {
       const real = await engine.get().ensureFolderServer(options);
       file.routes.set([real], "network");
       return real;
     }
+    const refusal = file.refusalAt(place);
+    if (refusal !== undefined) throw new StoreError(`OPTION dir: ${refusal}`);
     const directives = Object.entries(options).filter(([name]) => !IGNORED.includes(name));
     file.servers.at(place, Object.fromEntries(directives));
     const { host, port } = file.servers.alias(addressOf(place));

@@ -9,6 +9,7 @@ import type { LazyEngine } from "../lazy-engine.ts";
 import { checkProject } from "../project-manifest.ts";
 import { installDialHooks } from "../system/dial-hooks.ts";
 import { watchEmitters } from "../system/emitter-hook.ts";
+import { followJest } from "../system/jest-run.ts";
 import { watchOwnListeners } from "../system/own-listeners.ts";
 import { guardChildren } from "./child-guard.ts";
 import { isClusterClient } from "./cluster-seeds.ts";
@@ -25,6 +26,9 @@ export class Redirect {
   private current: FileRedirect | null = null;
   private hasEnded: HasEnded = () => undefined;
   private isHooked = false;
+  private followsJest = false;
+  /** Jest runs the tests of a project without the kit, maybe in this process. */
+  private runsOthers = false;
 
   constructor(engine: LazyEngine) {
     this.engine = engine;
@@ -73,15 +77,33 @@ export class Redirect {
     this.isHooked = true;
   }
 
+  /** The file that stands for the main process of Jest or Vitest. */
+  guardRunner(sandbox: Sandbox): FileRedirect {
+    const file = this.fileOf(sandbox);
+    if (!file.lines.has("runner")) this.register(sandbox, "runner", () => undefined);
+    return file;
+  }
+
+  guardJest(sandbox: Sandbox): void {
+    const file = this.guardRunner(sandbox);
+    if (this.followsJest) return;
+    this.followsJest = true;
+    file.runnerClaim = "all";
+    followJest({
+      claim: (claim) => (file.runnerClaim = claim),
+      runsOthers: (isRunning) => (this.runsOthers = isRunning),
+    });
+  }
+
   /** The file whose redirect applies to code of this realm, or null. */
   private ownerOf(realm: object | null): FileRedirect | null {
     const file = this.fileOfCode(realm);
-    if (file !== null && file.lines.size > 0) return file;
-    const own = this.files.get(Object.prototype) ?? null;
+    const owner = file?.lines.size ? file : (this.files.get(Object.prototype) ?? null);
     // A preload of the runner's process covers all sandboxes that have no redirect of their own. A
     // project's preset does not, since they are the files of other projects.
-    const isOtherSandbox = realm !== null && realm !== Object.prototype;
-    return isOtherSandbox && own?.lines.size === 1 && own.lines.has("runner") ? null : own;
+    if (!owner?.isRunner) return owner;
+    const isOthers = realm === null ? this.runsOthers : realm !== Object.prototype;
+    return isOthers || owner.claim === "none" ? null : owner;
   }
 
   /** Null for code that belongs to no file with a redirect. */
@@ -90,7 +112,7 @@ export class Redirect {
     const hasEnded = this.hasEnded();
     if (hasEnded && !current.isFinished) current.finish();
     const own = realm === null ? undefined : this.files.get(realm);
-    if (own !== undefined) return own;
+    if (own !== undefined && own.claim !== "none") return own;
     // While a file runs, all other code is its own. After it come a `globalTeardown`, or the files
     // of another Jest project in this worker.
     if (hasEnded !== undefined) return hasEnded ? null : current;
