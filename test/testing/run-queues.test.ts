@@ -101,6 +101,16 @@ for (const concurrency of [1, 3])
     assert.deepEqual(ran, ["mail 0", "mail 0", "mail 60", "mail 60", "mail 120"]);
   });
 
+test("keeps to the rate limit of a worker that it is not given", async (t) => {
+  const { queueOf, run, workerOf } = await start(t);
+  const queue = queueOf("mail");
+  await queue.addBulk(Array.from({ length: 5 }, () => ({ name: "mail", data: {} })));
+  workerOf("mail", { limiter: { max: 2, duration: 300 } });
+  const { completed } = await run(queue, { timeoutMs: 10_000 });
+  const windows = completed.map(({ finishedOn }) => Math.floor((finishedOn - START) / 300));
+  assert.deepEqual(windows, [0, 0, 1, 1, 2]);
+});
+
 test("sees no rate limit before its jobs are used up", async (t) => {
   const { queueOf, ran, run, setTime, workerOf } = await start(t);
   const queue = queueOf("mail");
@@ -198,9 +208,9 @@ test("refuses a BullMQ whose internals it does not know", async (t) => {
   const queue = queueOf("mail");
   const later = Object.create(queue, { metaValues: { value: { version: "bullmq:7.0.0" } } });
   await assert.rejects(run(later), /knows BullMQ 5.20 to 6, .* is of bullmq:7.0.0/);
-  for (const field of ["abortDelayController", "lockManager", "moveStalledJobsToWait"]) {
+  for (const field of ["abortDelayController", "moveStalledJobsToWait"]) {
     const workers = [Object.create(workerOf("mail"), { [field]: { value: undefined } })];
-    await assert.rejects(run(queue, { workers }), /Workers of BullMQ 5.64 to 6/);
+    await assert.rejects(run(queue, { workers }), /Workers of BullMQ 5.20 to 6/);
   }
 });
 

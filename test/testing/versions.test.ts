@@ -28,6 +28,8 @@ const NODE_REDIS = { redis4: "redis@4.6.0", redis5: "redis@5", redis6: "redis@6"
 const OTHERS = {
   redis3: "redis@3.1.2",
   bullmq5: "bullmq@5",
+  "bullmq5-20": "bullmq@5.20",
+  "bullmq5-63": "bullmq@5.63",
   bull: "bull@4",
   "keyv-redis": "@keyv/redis@5",
   keyv: "keyv@5",
@@ -122,6 +124,28 @@ describe("other versions", needsLong(), () => {
       assert.match(await project.run(words), RegExp(`Tests +${TESTS} passed`));
     });
   }
+
+  for (const name of ["bullmq5-20", "bullmq5-63"])
+    test(`runQueues keeps to a rate limit with ${name}`, async () => {
+      project.write({
+        "limit.cjs": `const { Queue, Worker } = require("${name}");
+        const { timers } = require("node:test").mock;
+        timers.enable({ apis: ["Date"], now: 1e12 });
+        require("zerohop/testing").startServer().then(async (server) => {
+          const connection = { host: server.host, port: server.port };
+          for (const [way, duration] of [["given", 3_600_000], ["hidden", 300]]) {
+            const queue = new Queue(way, { connection });
+            const worker = new Worker(way, async () => {}, { connection, limiter: { max: 1, duration } });
+            for (const job of "abc") await queue.add(job, {});
+            const options = { setTime: (ms) => timers.setTime(ms), timeoutMs: 20_000 };
+            const { completed } = await server.runQueues(queue, { ...options, workers: way === "given" ? [worker] : [] });
+            console.log(way, completed.map((job) => Math.round((job.finishedOn - completed[0].finishedOn) / duration)).join());
+          }
+          process.exit();
+        });`,
+      });
+      assert.match(await project.run(["limit.cjs"]), /given 0,1,2\s+hidden 0,1,2/);
+    });
 
   test("the oldest TypeScript takes the declarations, with the oldest ioredis", async () => {
     await wholePackage();

@@ -11,7 +11,8 @@ export type JobWorker = {
   readonly closing?: unknown;
   /** A rate-limited worker sleeps on a timer, which only this can end. */
   readonly abortDelayController: { abort(): void } | null;
-  readonly lockManager: { getTrackedJobIds(): string[] };
+  /** The method came with 5.64. Only the recovery of stalled jobs needs it. */
+  readonly lockManager?: { getTrackedJobIds?(): string[] };
   toKey(type: string): string;
   isRunning(): boolean;
   isPaused(): boolean;
@@ -34,8 +35,7 @@ export function checkQueue(queue: JobQueue): void {
 export function checkWorkers(workers: unknown): readonly JobWorker[] {
   const isKnown = (worker: Partial<JobWorker> | null): boolean =>
     worker?.abortDelayController !== undefined &&
-    typeof worker.lockManager?.getTrackedJobIds === "function" &&
     typeof worker.moveStalledJobsToWait === "function";
   if (Array.isArray(workers) && workers.every(isKnown)) return workers;
-  throw new TypeError("workers is an array of the Workers of BullMQ 5.64 to 6");
+  throw new TypeError("workers is an array of the Workers of BullMQ 5.20 to 6");
 }

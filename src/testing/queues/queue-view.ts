@@ -30,6 +30,8 @@ export class QueueView {
   /** Those of the option `workers` that belong to this queue. */
   readonly #workers: readonly JobWorker[];
   readonly #store: TestStore;
+  /** The end of the window in which a worker that was not given has reached its limit. */
+  #limitedUntil: unknown = null;
 
   private constructor(
     queue: JobQueue,
@@ -104,7 +106,22 @@ export class QueueView {
     const max = this.#call("HGET", "meta", "max");
     const isLimited = ({ opts }: JobWorker): boolean =>
       count >= Number(max ?? opts.limiter?.max ?? Infinity);
-    return this.#running.some(isLimited) ? Math.max(0, Number(this.#call("PTTL", "limiter"))) : 0;
+    const holds =
+      this.#running.some(isLimited) || this.#call("PEXPIRETIME", "limiter") === this.#limitedUntil;
+    return holds ? Math.max(0, Number(this.#call("PTTL", "limiter"))) : 0;
+  }
+
+  /**
+   * For jobs that no worker takes. The limit of a worker that was not given is unknown, so an open
+   * window then counts as used up.
+   */
+  async assumeLimit(): Promise<void> {
+    const until = this.#call("PEXPIRETIME", "limiter");
+    if (Number(until) > 0 && (await this.#hasOtherWorkers())) this.#limitedUntil = until;
+  }
+
+  async #hasOtherWorkers(): Promise<boolean> {
+    return (await this.queue.getWorkers()).length > this.#running.length;
   }
 
   /** Makes a blocked worker look for a job, as adding one does. */
@@ -123,8 +140,9 @@ export class QueueView {
   /** The active jobs that none of the given workers processes, if one of them could recover these. */
   unattended(active: readonly string[]): string[] {
     if (this.#checker === undefined) return [];
+    // A worker that cannot tell may be processing any job.
     const tracked = new Set(
-      this.#workers.flatMap(({ lockManager }) => lockManager.getTrackedJobIds()),
+      this.#workers.flatMap(({ lockManager }) => lockManager?.getTrackedJobIds?.() ?? active),
     );
     return active.filter((id) => !tracked.has(id));
   }
@@ -133,7 +151,7 @@ export class QueueView {
   async mayBeElsewhere(id: string): Promise<boolean> {
     const token = String(this.#call("GET", `${id}:lock`));
     if (this.#workers.some((worker) => token.startsWith(worker.id))) return false;
-    return (await this.queue.getWorkers()).length > this.#running.length;
+    return await this.#hasOtherWorkers();
   }
 
   /** How long the job's lock still lasts. */

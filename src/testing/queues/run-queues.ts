@@ -114,7 +114,8 @@ class QueueRun {
       if (isNew) this.#progress = { state, sinceMs: realTime.nowMs() };
       const busy = await this.#busyJob(seen);
       if (busy !== null) {
-        const hint = ". If its worker has crashed, pass another in the option workers";
+        const hint =
+          ". If its worker has crashed, pass another in the option workers (BullMQ 5.64 or later)";
         this.#checkProgress(`${busy} is still active`, hint);
         continue;
       }
@@ -181,7 +182,9 @@ class QueueRun {
     view.wakeBlocked();
     view.wakeSleepers();
     const { timeoutMs = TIMEOUT_MS } = this.#options;
-    if (realTime.nowMs() - this.#progress.sinceMs < Math.min(CONNECT_MS, timeoutMs)) return;
+    const idleMs = realTime.nowMs() - this.#progress.sinceMs;
+    if (idleMs >= UNATTENDED_MS) await view.assumeLimit();
+    if (idleMs < Math.min(CONNECT_MS, timeoutMs)) return;
     if ((await queue.getWorkers()).length === 0)
       throw new Error(`The queue "${queue.name}" has jobs to run, but no worker`);
     const hint = ". A worker may be paused; one with a rate limit belongs in the option workers";
