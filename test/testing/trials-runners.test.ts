@@ -22,7 +22,7 @@ test("races", async () => {
   for (const isFixed of [false, true])
     for (const race of Object.values((${classicRaces})(a, b, server.store, isFixed))) {
       const check = (results) => assert.ok(results instanceof Array && race.isRight(results));
-      const tried = server.tryRaces(race.actors, check, { ...race.options, timeoutMs: 60_000 });
+      const tried = server.tryRaces(race.actors, check, { ...race.options, timeoutMs: 60_000, drawMs: 100 });
       await (isFixed ? tried : assert.rejects(tried, /check fails/));
     }
 });
@@ -36,6 +36,11 @@ test("innocent", async () => {
   server.store.set("mine", "1");
   await assert.rejects(trial, /cut short/);
   assert.equal(server.store.get("mine"), "1");
+});
+test("a call that nobody awaits", async () => {
+  const client = new Redis({ retryStrategy: () => 0, maxRetriesPerRequest: 0 }).on("error", () => {});
+  await assert.rejects(server.tryFaults(() => void client.incr("n")), /nobody awaits fails if the request INCR n/);
+  client.disconnect();
 });
 test("queue", async (...given) => {
   let setTime;
@@ -67,7 +72,7 @@ test("Jest", async () => {
   const words = ["-i", "--testTimeout=60000", `--config=${JSON.stringify(config)}`, "/jest/a"];
   assert.match(
     await run(`${MODULES}/jest/bin/jest.js`, ...words),
-    /timeout of 300 ms.*1 failed, 3 passed/s,
+    /timeout of 300 ms.*1 failed, 4 passed/s,
   );
 });
 
@@ -81,7 +86,7 @@ test("Vitest", async () => {
     "vitest.config.mjs": `export default ${JSON.stringify(config)};`,
   });
   const output = await run(`${MODULES}/vitest/vitest.mjs`, "run", "vitest/a");
-  assert.match(output, /1 failed \| 3 passed/);
+  assert.match(output, /1 failed \| 4 passed/);
   assert.match(output, /FAIL .* > slow/);
 });
 
@@ -96,5 +101,5 @@ test("node:test", async () => {
     "node/a.test.js": `const { test } = require("node:test");\n${testsOf(slow, fake)}`,
   });
   const words = ["--import", "zerohop/register", "--test", "--test-reporter=tap", "node/a.test.js"];
-  assert.match(await run(...words), /^not ok 2 - slow.*# pass 4/ms);
+  assert.match(await run(...words), /^not ok 2 - slow.*# pass 5/ms);
 });

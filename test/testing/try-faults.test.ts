@@ -35,6 +35,20 @@ function failedRuns(tried: Promise<unknown>): Promise<string[]> {
   );
 }
 
+test("names the fault that rejects a call which nobody awaits", async (t) => {
+  const { server } = await start(t);
+  const socket = { host: server.host, port: server.port, reconnectStrategy: 0 };
+  const client = await createClient({ socket })
+    .on("error", () => {})
+    .connect();
+  const tried = server.tryFaults(() => void client.incr("n"), { ...PATIENT, bail: false });
+  await assert.rejects(tried, {
+    message: /A call that nobody awaits fails if the reply to INCR n is lost: Socket closed/,
+    failed: ["INCR #1 request", "INCR #1 reply"],
+  });
+  client.destroy();
+});
+
 test("names the first run that fails or hangs, and repeats it alone", async (t) => {
   const { redis, server, store } = await start(t, { data: { n: 5 } });
   let runs = 0;

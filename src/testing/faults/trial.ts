@@ -23,7 +23,11 @@ export type Subject = {
 };
 
 /** What the test's code has thrown. After a hang, that code is still running. */
-export type Failure = { readonly cause: unknown; readonly hangs: boolean };
+export type Failure = {
+  readonly cause: unknown;
+  readonly hangs: boolean;
+  readonly isUnawaited?: true;
+};
 
 /** A client that polls may never be quiet. The next run then starts after so long. */
 const NOISE_MS = 250;

@@ -1,6 +1,7 @@
 /** `tryFaults()`: runs a test's body once for each request and each reply that could get lost. */
 
 import { warnApplication } from "../../env/log.ts";
+import { takeUnhandledRejections } from "../system/unhandled-rejections.ts";
 import type { FaultRun, SentCommand, TriedFaults, TryFaultsOptions } from "../types.ts";
 import { TIMEOUT_MS } from "./idle.ts";
 import { addRecording } from "./orders.ts";
@@ -101,6 +102,12 @@ async function tryOne(
   const nth = new Selector({ command: run.command, when });
   const rule = new Rule(nth, EFFECTS[run.lost], 1, (sent) => (hit = sent));
   for (const traffic of trial.traffics) traffic.addRule(rule);
+  let unawaited: Failure | null = null;
+  using _ = takeUnhandledRejections((cause) => {
+    if (hit === null || trial.isOver) return false;
+    unawaited ??= { cause, hangs: false, isUnawaited: true };
+    return true;
+  });
   const failure = await trial.attempt(() => body({ fault: run.name }));
   const hitInTime = hit;
   await trial.settle(QUIET_MS);
@@ -110,7 +117,7 @@ async function tryOne(
     for (const traffic of trial.traffics) traffic.endFaults();
     await trial.settle(0);
   }
-  return { hit: failure === null ? hit : hitInTime, failure };
+  return { hit: failure === null ? hit : hitInTime, failure: failure ?? unawaited };
 }
 
 function chooseRuns(all: readonly Run[], { only, split = true }: TryFaultsOptions): Run[] {
@@ -152,7 +159,8 @@ async function tryAll(
     if (failure === null) continue;
     const advice = `\nRepeat this run by adding the option { only: ${JSON.stringify(run.name)} }`;
     const when = hit === null ? "in a repeat, before any fault" : `if ${showFault(run, hit)}`;
-    errors.set(run.name, failureOf(`The body fails ${when}`, failure, hit === null ? "" : advice));
+    const what = failure.isUnawaited ? "A call that nobody awaits" : "The body";
+    errors.set(run.name, failureOf(`${what} fails ${when}`, failure, hit === null ? "" : advice));
     if (bail || failure.hangs) break;
   }
   if (errors.size > 0) throw errorOfAll(errors);
