@@ -11,19 +11,18 @@ type Project = {
   };
 };
 
-export type Vitest = { readonly projects: readonly Project[]; getRootProject(): Project };
+export type Vitest = Pick<Project, "config"> & { readonly projects: readonly Project[] };
 
 /** The plugin's own global setup. */
 export const ROOT_CHECK_FILE = "vitest-root.js";
 
-function hasGlobalHooks({ config }: Project): boolean {
+function hasGlobalHooks({ config }: Pick<Project, "config">): boolean {
   return config.globalSetup.some((path) => !path.endsWith(ROOT_CHECK_FILE));
 }
 
 /** Throws if the root's line does not reach a project. */
 export function settleVitest(vitest: Vitest): Claim {
-  const own = vitest.getRootProject();
-  const root = { usesKit: usesKit(own.config), hasGlobalHooks: hasGlobalHooks(own) };
+  const root = { usesKit: usesKit(vitest.config), hasGlobalHooks: hasGlobalHooks(vitest) };
   const projects = vitest.projects.map((each) => {
     const { browser, root: folder, setupFiles } = each.config;
     const name = each.name ? `"${each.name}"` : `in ${folder}`;
