@@ -225,6 +225,10 @@ export type ResultsOf<All extends Actors> = {
 export interface TryRacesOptions {
   /** Runs before each race, after the data is restored. Reset other state here. */
   readonly beforeEach?: (() => unknown) | undefined;
+  /** The time for drawn runs; by default 3,000, or 500 if no actor pauses. */
+  readonly drawMs?: number | undefined;
+  /** Of the drawn runs; random by default. */
+  readonly seed?: number | undefined;
   /** Also lets the actors' keys expire between steps: all with an expiry, or those that match. */
   readonly expire?: boolean | string | RegExp | undefined;
   /** How often an order may switch from an actor that could go on, or expire a key; 2 by default. */
@@ -235,18 +239,19 @@ export interface TryRacesOptions {
   readonly waitMs?: number | undefined;
   /** A run hangs if its actors only wait or poll for so long; 3,000 by default. */
   readonly timeoutMs?: number | undefined;
-  /** Tries only the order that a failure has printed. */
+  /** Tries only the run that a failure has printed. */
   readonly only?: string | undefined;
 }
 
 export interface TriedRaces {
+  /** The orders that the search has tried. */
   readonly runs: number;
+  /** The runs with drawn delays that have followed. */
+  readonly drawnRuns: number;
   /** Every order with up to this many interruptions has passed; -1 if not even those with none. */
   readonly interruptions: number;
   /** Known orders within `maxInterruptions` that were beyond `maxRuns`, or did not repeat. */
   readonly leftOut: number;
-  /** There is no other order, with any number of interruptions, and real time has decided none. */
-  readonly exhaustive: boolean;
 }
 
 /** A `Queue` of BullMQ. */
@@ -316,9 +321,9 @@ export interface TrafficControl {
    */
   tryFaults(body: (run: FaultRun) => unknown, options?: TryFaultsOptions): Promise<TriedFaults>;
   /**
-   * Runs the actors together in the orders that a server could see, each time from the data as it
-   * is now, and then calls `check`. Rejects at the first order in which an actor throws or
-   * hangs, or the check throws or returns false.
+   * Runs the actors in the orders that a server could see, and then with drawn delays. Each run
+   * starts from the data as it is now, and ends with `check`. Rejects at the first run in which an
+   * actor throws or hangs, or the check throws or returns false.
    */
   tryRaces<const All extends Actors>(
     actors: All,

@@ -75,16 +75,15 @@ for (const isShared of [false, true])
         (program, name) => () => act(clients[isShared ? 0 : name]!, "order", name, program),
       );
       const found = new Set<string>();
-      const note = () => found.add(server.store!.get("order")!);
-      const { exhaustive } = await server
-        .tryRaces(actors, note, { maxInterruptions: 99, maxRuns: 2000, timeoutMs: 60_000 })
+      // The check fails once all outcomes are found, and so ends the call.
+      const lacksSome = () => !found.add(server.store!.get("order")!).isSupersetOf(real);
+      const options = { maxInterruptions: 99, maxRuns: 2000, timeoutMs: 60_000, drawMs: 120_000 };
+      await server
+        .tryRaces(actors, lacksSome, { ...options, seed })
+        .catch((error) => assert.match(error.message, /it returns false/))
         .finally(() => clients.map((redis) => redis.disconnect()));
-      const missed = [...real.difference(found)];
       const text = `${seedText(seed)}: ${JSON.stringify(programs)}`;
-      if (missed.length > 0) t.diagnostic(`${text} leaves ${missed} to real time`);
-      const waits = programs.flat().some(({ waitMs }) => waitMs > 0);
-      if (exhaustive || !isShared || !waits) assert.deepEqual(missed, [], text);
-      if (!waits) assert.ok(exhaustive, text);
+      assert.deepEqual([...real.difference(found)], [], text);
     };
     // The programs mostly wait, so they run side by side.
     await Promise.all(testSeeds(isLong ? 12 : 2).map(check));

@@ -1,18 +1,21 @@
 /** `tryRaces`: what it finds, what it reports, and that its orders are those of Redis. */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { setTimeout as delay, setImmediate as turn } from "node:timers/promises";
+import { setTimeout as delay } from "node:timers/promises";
 import { Cluster, Redis } from "ioredis";
 import { createClient } from "redis";
 import { Mutex } from "redis-semaphore";
 import { startCluster } from "../../src/testing/cluster.ts";
 import { startServer } from "../../src/testing/server.ts";
 import { isLong, needs } from "../support/environment.ts";
-import { Random, seedText, testSeeds } from "../support/random.ts";
+import { Random, seedText, testSeed, testSeeds } from "../support/random.ts";
 import { startReference } from "../support/servers.ts";
 import { classicRaces } from "./classic-races.ts";
 
-const PATIENT = { timeoutMs: 60_000 };
+/** Only the search. */
+const PATIENT = { timeoutMs: 60_000, drawMs: 0 };
+/** Hardly any search, and drawn runs until one fails. */
+const DRAWN = { timeoutMs: 60_000, drawMs: 60_000, maxInterruptions: 0, seed: testSeed(1) };
 
 async function start(t: TestContext) {
   const server = await startServer();
@@ -40,7 +43,11 @@ test("finds five classic races, and passes their corrections", async (t) => {
     for (const isFixed of [false, true])
       for (const [name, race] of Object.entries(classicRaces(a, b, store, isFixed))) {
         const check = (results: unknown[]) => assert.ok(race.isRight(results), name);
-        const tried = server.tryRaces(race.actors, check, { ...race.options, ...PATIENT });
+        const tried = server.tryRaces(race.actors, check, {
+          ...race.options,
+          ...PATIENT,
+          drawMs: 50,
+        });
         await (isFixed ? tried : assert.rejects(tried, new RegExp(`check fails: ${name}`)));
       }
 });
@@ -72,11 +79,12 @@ test("says what it has covered", async (t) => {
   const { a, b, server } = await start(t);
   const covered = (options: object) =>
     server.tryRaces([() => a.incr("n"), () => b.incr("n")], () => {}, { ...PATIENT, ...options });
-  assert.deepEqual(await covered({}), { runs: 6, interruptions: 2, leftOut: 0, exhaustive: true });
-  const bounded = { runs: 2, interruptions: 0, leftOut: 0, exhaustive: false };
+  assert.deepEqual(await covered({}), { runs: 6, drawnRuns: 0, interruptions: 2, leftOut: 0 });
+  const bounded = { runs: 2, drawnRuns: 0, interruptions: 0, leftOut: 0 };
   assert.deepEqual(await covered({ maxInterruptions: 0 }), bounded);
   assert.deepEqual(await covered({ maxRuns: 2 }), { ...bounded, leftOut: 2 });
   assert.match(String(mock.calls[0]!.arguments[0]), /2 are beyond maxRuns/);
+  assert.ok((await covered({ drawMs: undefined })).drawnRuns > 0);
 });
 
 test("finds a race of actors that share a client", async (t) => {
@@ -110,14 +118,15 @@ test("on a shared client, runs others both before and after the end of such a wa
   const { a, server, store } = await start(t);
   const slow = async () => {
     await a.rpush("log", "a");
-    for (let turns = 0; turns < 100; turns++) await turn();
+    await delay(10);
     await a.rpush("log", "a");
   };
   const quick = () => a.rpush("log", "b").then(() => a.rpush("log", "b"));
   const logs = new Set<string>();
-  const check = () => logs.add(store.lrange("log", 0, -1).join(""));
-  await server.tryRaces([slow, quick], check, { ...PATIENT, waitMs: 10_000 });
-  for (const log of ["aabb", "abab", "abba", "baba", "bbaa"]) assert.ok(logs.has(log), log);
+  // It fails once it has seen five orders.
+  const check = () => logs.add(store.lrange("log", 0, -1).join("")).size < 5;
+  await assert.rejects(server.tryRaces([slow, quick], check, DRAWN), /returns false/);
+  assert.deepEqual([...logs].sort(), ["aabb", "abab", "abba", "baba", "bbaa"]);
 });
 
 test("a check that returns false fails", async (t) => {
@@ -126,19 +135,19 @@ test("a check that returns false fails", async (t) => {
   const tried = server.tryRaces(actors, async () => store.get("n") === "2", PATIENT);
   await assert.rejects(tried, /The check fails: it returns false/);
   await assert.rejects(
-    server.tryFaults(async () => (await a.incr("n")) === 1, PATIENT),
+    server.tryFaults(async () => (await a.incr("n")) === 1, { timeoutMs: 60_000 }),
     /the reply to INCR n is lost: it returns false/,
   );
 });
 
 test("finds a race behind a pause that is longer than waitMs, also on a rare path", async (t) => {
   const { a, b, server, store } = await start(t);
-  const options = { ...PATIENT, waitMs: 10 };
+  const options = { ...DRAWN, maxInterruptions: 2, waitMs: 10 };
   const signUp = (redis: Redis) => () => delay(40).then(() => increment(redis));
   for (const actors of [[a, b].map(signUp), [a, a].map(signUp)])
     await assert.rejects(
       server.tryRaces(actors, () => store.get("n") === "2", options),
-      /actor 1: SET n 1/,
+      /SET n 1.*SET n 1/s,
     );
   const late = async () => {
     if (!(await a.exists("open"))) return null;
@@ -165,12 +174,78 @@ test("lets pauses overlap, as those behind a broken lock", async (t) => {
     balance = (await delay(50, balance)) + 1;
     await redis.del("lock");
   };
-  const options = { ...PATIENT, beforeEach: () => (balance = 0), maxInterruptions: 0 };
-  for (const only of [undefined, "together"])
-    await assert.rejects(
-      server.tryRaces([a, b].map(deposit), () => balance === 2, { ...options, only }),
-      /only: "together"/,
-    );
+  const options = { ...DRAWN, beforeEach: () => (balance = 0) };
+  const run = (only?: string) =>
+    server.tryRaces([a, b].map(deposit), () => balance === 2, { ...options, only });
+  const { message } = await run().catch((error) => error);
+  const [, only] = /only: "(drawn \d+:\d+|.* overlap)"/.exec(message) ?? assert.fail(message);
+  await assert.rejects(run(only), /The check fails/);
+});
+
+test("repeats the search's orders with pauses that overlap", async (t) => {
+  const { a, b, server } = await start(t);
+  let balance = 0;
+  const deposit = (redis: Redis) => async () => {
+    await redis.get("session");
+    balance = (await delay(100, balance)) + 1;
+  };
+  const run = (options: object) =>
+    server.tryRaces([a, b].map(deposit), () => balance === 2, {
+      ...DRAWN,
+      beforeEach: () => (balance = 0),
+      ...options,
+    });
+  await run({ drawMs: 0 });
+  await assert.rejects(run({}), /only: "(.* overlap|drawn .*)"/);
+  await assert.rejects(run({ only: "s1 c1 overlap" }), /only: "s1 c1 overlap"/);
+});
+
+test("lets a message overtake a reply, and says what it has held", async (t) => {
+  const { a, b, server } = await start(t);
+  const subscriber = new Redis(server);
+  t.after(() => subscriber.disconnect());
+  let cached: unknown;
+  await a.set("k", "old");
+  await subscriber.on("message", () => (cached = undefined)).subscribe("news");
+  const actors = {
+    reader: async () => (cached = await a.get("k")),
+    writer: () => b.multi().set("k", "new").publish("news", "k").exec(),
+  };
+  const run = (only?: string) =>
+    server.tryRaces(actors, () => cached !== "old", { ...DRAWN, only }).catch((error) => error);
+  const { message } = await run();
+  assert.match(message, /gets \["message", "news", "k"\].*reader gets "old" \(held for \d+ /s);
+  const again = await run(/only: "(.*)"/.exec(message)![1]);
+  assert.match(again.message, /reader gets "old"/);
+});
+
+test("holds no request until a deadline of a second runs out", async (t) => {
+  const { a, b, server } = await start(t);
+  let waitedMs = 0;
+  const slow = async () => {
+    for (let step = 0; step < 4; step++) await delay(300).then(() => a.incr("n"));
+  };
+  const hurried = async () => {
+    const beganMs = performance.now();
+    await b.get("n");
+    waitedMs = performance.now() - beganMs;
+  };
+  // The search would let the slow actor go on, and hold the other's request to the end.
+  const options = { ...PATIENT, only: "s2 s1 c2" };
+  const tried = server.tryRaces([slow, hurried], () => waitedMs < 250, options);
+  await assert.rejects(tried, /actor 2: GET n → "\d" \(held for \d{3} ms\)/);
+  assert.ok(waitedMs < 1000, `${waitedMs} ms`);
+});
+
+test("a report has the requests that are still held", async (t) => {
+  const { a, b, server } = await start(t);
+  let runs = 0;
+  const impatient = () => delay(20).then(() => assert.ok(runs++ === 0, "too late"));
+  const actors = { ada: () => a.set("k", 1), bob: () => b.get("k").then(impatient) };
+  await assert.rejects(
+    server.tryRaces(actors, () => {}, { ...PATIENT, only: "s1 s2 c2" }),
+    /too late.*ada: SET k 1 has not run yet \(held for \d+ ms\)/s,
+  );
 });
 
 test("parts requests that wait together, but not a transaction", async (t) => {
@@ -184,27 +259,9 @@ test("parts requests that wait together, but not a transaction", async (t) => {
   const loose = () => Promise.all([a.del("menu"), a.rpush("menu", "tea")]);
   await assert.rejects(run(loose), /actor 2: LLEN menu → 0.*only: "s1 c1:1"/s);
   await assert.rejects(run(loose, { only: "s1 c1:1" }), /LLEN menu → 0/);
-  assert.equal((await run(loose, { maxInterruptions: 0 })).exhaustive, false);
-  assert.ok((await run(() => a.multi().del("menu").rpush("menu", "tea").exec())).exhaustive);
-});
-
-test("is not exhaustive where real time decides an order", async (t) => {
-  const { a, b, server } = await start(t);
-  let signal = Promise.withResolvers<void>();
-  const programs: Record<string, (() => unknown)[]> = {
-    "a pause on a shared client": [() => delay(5).then(() => a.get("k")), () => a.get("k")],
-    "a pause without end": [() => signal.promise, () => b.get("k").then(() => signal.resolve())],
-    "a timeout": [() => a.blpop("list", 50), () => b.rpush("list", 1)],
-    "a short expiry": [() => a.set("k", 1, "PX", 10), () => b.get("k")],
-    "a pause beside a subscriber": [
-      () => a.subscribe("c").then(() => delay(5)),
-      () => b.publish("c", "m"),
-    ],
-  };
-  const beforeEach = () => (signal = Promise.withResolvers());
-  const options = { ...PATIENT, beforeEach, maxInterruptions: 9, waitMs: 20 };
-  for (const [name, actors] of Object.entries(programs))
-    assert.equal((await server.tryRaces(actors, () => {}, options)).exhaustive, false, name);
+  await run(loose, { maxInterruptions: 0 });
+  await assert.rejects(run(loose, DRAWN), /LLEN menu → 0.*only: "drawn/s);
+  await run(() => a.multi().del("menu").rpush("menu", "tea").exec(), { drawMs: 100 });
 });
 
 test("a report names scripts, and has the requests that outlive their actor", async (t) => {
@@ -226,7 +283,10 @@ test("a report names scripts, and has the requests that outlive their actor", as
 test("lets the others run while an actor blocks or polls for a lock", async (t) => {
   const { a, b, server, store } = await start(t);
   const pair = { taken: () => a.blpop("jobs", 0), added: () => b.rpush("jobs", "mail") };
-  await server.tryRaces(pair, ({ taken }) => assert.equal(taken?.[1], "mail"), PATIENT);
+  await server.tryRaces(pair, ({ taken }) => assert.equal(taken?.[1], "mail"), {
+    ...PATIENT,
+    drawMs: 100,
+  });
   const locked = (redis: Redis) => async () => {
     const mutex = new Mutex(redis, "n", { retryInterval: 1 });
     await mutex.acquire();
@@ -234,7 +294,7 @@ test("lets the others run while an actor blocks or polls for a lock", async (t) 
     await mutex.release();
   };
   const check = () => assert.equal(store.get("n"), "2");
-  const options = { ...PATIENT, maxInterruptions: 1 };
+  const options = { ...PATIENT, maxInterruptions: 1, drawMs: 300 };
   const { interruptions } = await server.tryRaces([locked(a), locked(b)], check, options);
   assert.equal(interruptions, 1);
 });
@@ -246,7 +306,14 @@ test("reports an actor that fails or hangs, and refuses what makes no sense", as
   await assert.rejects(run([() => {}]), /send no command/);
   for (const actors of [[], null, [Promise.resolve()]])
     await assert.rejects(run(actors), TypeError);
-  for (const options of [{ maxRuns: 0 }, { expire: 1 }, { only: "GET" }, { expires: true }])
+  for (const options of [
+    { maxRuns: 0 },
+    { expire: 1 },
+    { only: "GET" },
+    { expires: true },
+    { drawMs: -1 },
+    { seed: 0.5 },
+  ])
     await assert.rejects(run([() => {}], options), /Type|Range/);
   let polls = true;
   const poll = async () => {
@@ -270,6 +337,7 @@ test("orders the nodes of a cluster", async (t) => {
     cluster.tryRaces(actors, check, PATIENT),
     /check fails.*actor 2, connection 2: GET/s,
   );
+  await assert.rejects(cluster.tryRaces(actors, check, DRAWN), /only: "drawn/);
 });
 
 function interleavings(left: readonly number[]): number[][] {
@@ -322,12 +390,13 @@ test(
       });
       const found = new Set<string>();
       const check = (replies: unknown) => found.add(JSON.stringify(replies));
-      const { exhaustive } = await server.tryRaces(actors, check, {
+      const { leftOut } = await server.tryRaces(actors, check, {
         ...PATIENT,
         maxInterruptions: 99,
         maxRuns: 10_000,
+        drawMs: 50,
       });
-      assert.deepEqual([found, exhaustive], [expected, true], seedText(seed));
+      assert.deepEqual([found, leftOut], [expected, 0], seedText(seed));
     }
   },
 );

@@ -29,8 +29,8 @@ import type { Effect } from "./rule.ts";
 import { scriptName } from "./script-name.ts";
 import { details } from "./selector.ts";
 
-/** With "hold", a batch runs only once it is released. */
-export type Batching = "off" | "follow" | "hold";
+/** With "hold", a batch runs only once it is released. "hold all" holds each write too. */
+export type Batching = "off" | "follow" | "hold" | "hold all";
 
 /** What the test has ordered for a server. */
 export type Orders = {
@@ -75,6 +75,13 @@ export type Queue = {
   readonly blockedMs: number;
   /** Null while a command is blocked. `release` runs at most `count` requests. */
   readonly held: { readonly first: SentCommand; release(count: number): RanBatch } | null;
+};
+
+/** The writes that wait to leave on a connection. `release` sends the first `count` as one. */
+export type HeldOutput = {
+  readonly client: number;
+  readonly chunks: readonly Uint8Array[];
+  release(count: number): void;
 };
 
 /** A connection that a fault has closed, and that no new one has replaced. In real time. */
@@ -152,9 +159,10 @@ export class ClientTap implements RequestTap {
     const isHeld = (): boolean =>
       (this.#orders.isCutOff && isClient(client)) ||
       (line.batch !== null && line.batch.phase !== "held");
-    line.gate ??= new OutputGate(client.link, this.#time, isHeld, () =>
-      this.#closing(client, line),
-    );
+    const isStepped = (): boolean =>
+      this.#orders.batching === "hold all" && line.phase !== "new" && line.phase !== "handshake";
+    const closing = (): void => this.#closing(client, line);
+    line.gate ??= new OutputGate(client.link, this.#time, { isHeld, isStepped, closing });
     return line.gate;
   }
 
@@ -217,7 +225,7 @@ export class ClientTap implements RequestTap {
     if (batching === "off") return [];
     if (line.batch === null) {
       this.#gateOf(client, line);
-      const phase = batching === "hold" ? "held" : "running";
+      const phase = batching === "follow" ? "running" : "held";
       line.batch = { commands: [], phase, limit: Infinity, isCut: false };
       if (batching === "follow") this.#awaitBatchEnd(client, line, 0);
     }
@@ -368,9 +376,20 @@ export class ClientTap implements RequestTap {
     return { commands: batch.commands, output };
   }
 
-  /** Whether a client subscribes, tracks keys or monitors. */
-  get hasListeners(): boolean {
-    return this.#clients().some(([client]) => client.isListening);
+  /** The connections with output that "hold all" keeps back. Others are watched from now on. */
+  outputs(): HeldOutput[] {
+    return this.#clients().flatMap(([client, line]) => {
+      const gate = this.#gateOf(client, line);
+      const chunks = gate.waiting;
+      const release = (count: number): void => gate.step(count);
+      return chunks.length === 0 ? [] : { client: client.id, chunks, release };
+    });
+  }
+
+  /** Call when a trial has stopped holding. */
+  releaseAll(): void {
+    for (const [, { gate }] of this.#clients()) gate?.release();
+    for (const { held } of this.queues()) held?.release(Infinity);
   }
 
   /** Whether a fault keeps some client from its replies. */

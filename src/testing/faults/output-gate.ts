@@ -12,8 +12,17 @@ export type ServerTime = {
   hold(): () => void;
 };
 
-/** `endDelay` is null once the output is due. */
-type Output = { endDelay: (() => void) | null; deliver(): void };
+export type GateOwner = {
+  /** While it is true, nothing leaves. Call `release` when that ends. */
+  isHeld(): boolean;
+  /** Likewise, except that `step` lets writes leave. */
+  isStepped(): boolean;
+  /** Called just before `close` takes effect. */
+  closing(): void;
+};
+
+/** `endDelay` is null once the output is due. `content` is a write, or what ends the link. */
+type Output = { endDelay: (() => void) | null; readonly content: Uint8Array | (() => void) };
 
 export class OutputGate {
   /** What happens to the next write. A number delays it by so many milliseconds. */
@@ -22,19 +31,13 @@ export class OutputGate {
   onWrite: ((bytes: Uint8Array) => void) | null = null;
   readonly #queue: Output[] = [];
   readonly #time: ServerTime;
-  readonly #isHeld: () => boolean;
-  readonly #closing: () => void;
+  readonly #owner: GateOwner;
   readonly #link: Pick<Link, "end" | "write">;
 
-  /**
-   * While `isHeld`, nothing leaves. Call `release` when that ends. `closing` is called just before
-   * `close` takes effect.
-   */
-  constructor(link: Link, time: ServerTime, isHeld: () => boolean, closing: () => void) {
+  constructor(link: Link, time: ServerTime, owner: GateOwner) {
     const destroy = link.destroy.bind(link);
     this.#time = time;
-    this.#isHeld = isHeld;
-    this.#closing = closing;
+    this.#owner = owner;
     this.#link = { end: link.end.bind(link), write: link.write.bind(link) };
     link.write = (source, start, end) => {
       this.#write(Uint8Array.from(source.subarray(start, end)));
@@ -73,20 +76,20 @@ export class OutputGate {
     if (next === "close" || next === "drop") return;
     this.next = "pass";
     this.onWrite?.(bytes);
-    this.#add(() => this.#link.write(bytes, 0, bytes.length), next === "pass" ? 0 : next);
+    this.#add(bytes, next === "pass" ? 0 : next);
   }
 
   /** Closes the connection after the output so far. */
   close(): void {
     this.next = "drop";
     this.#add(() => {
-      this.#closing();
+      this.#owner.closing();
       this.#link.end();
     });
   }
 
-  #add(deliver: () => void, delayMs = 0): void {
-    const output: Output = { endDelay: null, deliver };
+  #add(content: Output["content"], delayMs = 0): void {
+    const output: Output = { endDelay: null, content };
     this.#queue.push(output);
     if (delayMs > 0) {
       // A socket in memory would let the process end before its reply.
@@ -103,7 +106,32 @@ export class OutputGate {
 
   /** Sends what is due. */
   release(): void {
-    while (this.#queue[0]?.endDelay === null && !this.#isHeld()) this.#queue.shift()!.deliver();
+    while (this.#queue[0]?.endDelay === null && !this.#owner.isHeld()) {
+      const { content } = this.#queue[0];
+      if (typeof content !== "function" && this.#owner.isStepped()) return;
+      this.#queue.shift();
+      if (typeof content === "function") content();
+      else this.#link.write(content, 0, content.length);
+    }
+  }
+
+  /** The writes that only `isStepped` keeps back. */
+  get waiting(): Uint8Array[] {
+    const chunks: Uint8Array[] = [];
+    for (const { content, endDelay } of this.#owner.isHeld() ? [] : this.#queue) {
+      if (endDelay !== null || typeof content === "function") break;
+      chunks.push(content);
+    }
+    return chunks;
+  }
+
+  /** Sends so many of `waiting` in one write. */
+  step(count: number): void {
+    const chunks = this.waiting.slice(0, count);
+    const bytes = Buffer.concat(chunks);
+    this.#queue.splice(0, chunks.length);
+    if (bytes.length > 0) this.#link.write(bytes, 0, bytes.length);
+    this.release();
   }
 
   endDelays(): void {

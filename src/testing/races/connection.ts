@@ -24,6 +24,10 @@ export class Connection {
   /** The number of steps before its held request appeared, and before its last step. */
   heldAt = 0;
   ranAt = -1;
+  /** The race's time of waiting when its held request appeared. */
+  heldSinceMs = 0;
+  /** False once several actors could have sent one of its requests. */
+  hasKnownSenders = true;
   /** The requests that its last step has left, if that step has parted them from others. */
   parted = 0;
   #last: { readonly batch: RanBatch; readonly senders: readonly Sender[] } | null = null;
@@ -50,13 +54,20 @@ export class Connection {
       : this.senders;
   }
 
-  /** Returns the requests that are new. The caller adds their senders. */
-  follow(queue: Queue | null, steps: number): readonly string[] {
+  /** How a report names the sender of one of its requests. */
+  nameOf(sender: Sender): string {
+    if (sender === null || !this.hasKnownSenders) return `connection ${this.number}`;
+    return sender.connections.size > 1 ? `${sender.name}, connection ${this.number}` : sender.name;
+  }
+
+  /** Returns the number of new requests. */
+  follow(queue: Queue | null, steps: number, waitedMs: number): number {
     if (!this.isHeld) this.heldAt = steps;
+    if (this.senders.length === 0) this.heldSinceMs = waitedMs;
     this.queue = queue;
     const requests = queue?.requests ?? [];
     this.senders.length = Math.min(this.senders.length, requests.length);
-    return requests.slice(this.senders.length);
+    return requests.length - this.senders.length;
   }
 
   #signature(): string {

@@ -1,4 +1,4 @@
-/** The keys of a run that can expire: as steps of the race, or by themselves in real time. */
+/** The keys of a run whose expiry is a step of the race. */
 import { fits, type Pattern } from "../faults/selector.ts";
 import type { Runner } from "../runner.ts";
 import type { SentCommand } from "../types.ts";
@@ -16,10 +16,7 @@ export function timeToLive({ db, key, runner }: UsedKey): number {
 }
 
 export class Expiries {
-  /** The keys whose expiry is a step. */
   readonly keys: UsedKey[];
-  /** The least time that any other key has had left when a command used it. */
-  shortestMs: number = Infinity;
   readonly #pattern: Pattern | null;
 
   constructor(pattern: Pattern | null, known: readonly UsedKey[]) {
@@ -31,11 +28,7 @@ export class Expiries {
     for (const used of commands.flatMap(({ db, keys }) =>
       keys.map((key) => ({ runner, db, key })),
     )) {
-      if (this.#pattern === null || !fits(used.key, this.#pattern)) {
-        const ms = timeToLive(used);
-        if (ms >= 0) this.shortestMs = Math.min(this.shortestMs, ms);
-        continue;
-      }
+      if (this.#pattern === null || !fits(used.key, this.#pattern)) continue;
       const isSame = (known: UsedKey): boolean =>
         known.key === used.key && known.db === used.db && known.runner === runner;
       if (!this.keys.some(isSame)) this.keys.push(used);

@@ -2,45 +2,54 @@
  * `tryRaces()`: searches the orders of the actors' steps, with the fewest interruptions first.
  * Those that part requests come after all others, since a long pipeline has very many of them.
  * An order is known by its steps up to the last that differs from the race's own choice.
+ * Drawn runs follow, for all that depends on more than the order of requests.
  */
+import { Random } from "../../base/random.ts";
+import { randomHex } from "../../env/entropy.ts";
 import { warnApplication } from "../../env/log.ts";
+import { realTime } from "../../env/real-time.ts";
 import { checkMs, TIMEOUT_MS } from "../faults/idle.ts";
 import { checkFields, checkPattern } from "../faults/selector.ts";
-import {
-  checkCount,
-  type Failure,
-  failureOf,
-  type Subject,
-  Trial,
-  verdictOf,
-} from "../faults/trial.ts";
+import { checkCount, failureOf, type Subject, Trial, verdictOf } from "../faults/trial.ts";
 import type { Actors, TriedRaces, TryRacesOptions } from "../types.ts";
+import { DRAW, DrawnRace } from "./drawn-race.ts";
+import { type Choice, ORDER, OrderedRace } from "./ordered-race.ts";
+import { Overlaps } from "./overlaps.ts";
 import { Pauses } from "./pauses.ts";
-import { type Choice, type Plan, Race, TOGETHER } from "./race.ts";
+import type { Plan, Race } from "./race.ts";
 
 type Check = (results: never) => unknown;
-type RunRace = (plan: Plan, order: readonly string[]) => Promise<Race>;
+/** The runs of one call. `run` rejects if the race fails. */
+type Runs = {
+  readonly trial: Trial;
+  readonly plan: Plan;
+  readonly options: TryRacesOptions;
+  run(race: Race): Promise<void>;
+};
 
 const OPTIONS = [
   "beforeEach",
+  "drawMs",
   "expire",
   "maxInterruptions",
   "maxRuns",
   "only",
+  "seed",
   "timeoutMs",
   "waitMs",
 ];
 const INTERRUPTIONS_MAX = 2;
 const RUNS_MAX = 200;
 const WAIT_MS = 100;
+const DRAW_MS = { withPauses: 3000, without: 500 };
+/** Real time differs from run to run, so `only` tries a drawn run several times. */
+const DRAWN_REPEATS = 5;
 const STEPS_SHOWN = 100;
 
 type Order = { readonly labels: readonly string[]; readonly interruptions: number };
 
 /** The orders that are known and not yet tried. */
 class Frontier {
-  /** False once an order has more interruptions than are allowed. */
-  hasAll = true;
   /** Each by the number of interruptions. */
   readonly #whole: Order[][] = [[{ labels: [], interruptions: 0 }]];
   readonly #parted: Order[][] = [];
@@ -66,10 +75,7 @@ class Frontier {
     for (const { options, taken } of choices) {
       for (const option of options) {
         const interruptions = used + option.interruptions;
-        if (interruptions > this.#interruptionsMax) {
-          this.hasAll = false;
-          continue;
-        }
+        if (interruptions > this.#interruptionsMax) continue;
         const labels = [...before, option.label];
         const isNew = !this.#known.has(labels.join()) && option !== taken;
         this.#known.add(labels.join());
@@ -84,24 +90,24 @@ class Frontier {
   }
 }
 
-async function search(run: RunRace, plan: Plan, options: TryRacesOptions): Promise<TriedRaces> {
+async function search(all: Runs, overlaps: Overlaps): Promise<Omit<TriedRaces, "drawnRuns">> {
+  const { options, plan, run, trial } = all;
   const { maxInterruptions = INTERRUPTIONS_MAX, maxRuns = RUNS_MAX } = options;
   const frontier = new Frontier(maxInterruptions);
   const unrepeated: Order[] = [];
-  let [runs, dependsOnTime, hasPauses] = [0, false, false];
+  let runs = 0;
   for (; runs < maxRuns; runs++) {
     const order = frontier.take();
     if (order === undefined) break;
-    const race = await run(plan, order.labels);
+    const race = new OrderedRace(trial, plan, order.labels);
+    await run(race);
     if (!race.hasCommands && runs === 0)
       throw new Error("The actors send no command to this server when they run a second time");
     if (!race.followsOrder) unrepeated.push(order);
-    dependsOnTime ||= race.dependsOnTime;
-    hasPauses ||= race.hasPauses;
     frontier.addAlternatives(race.choices);
+    overlaps.add(race);
   }
-  if (hasPauses && !plan.isShared && plan.actors.length > 1) await run(plan, [TOGETHER]);
-  const { hasAll, left } = frontier;
+  const { left } = frontier;
   const missed = [...unrepeated, ...left];
   if (missed.length > 0) {
     const why = `${left.length} are beyond maxRuns, and ${unrepeated.length} did not repeat`;
@@ -114,39 +120,69 @@ async function search(run: RunRace, plan: Plan, options: TryRacesOptions): Promi
       maxInterruptions,
     ),
     leftOut: missed.length,
-    exhaustive: missed.length === 0 && hasAll && !dependsOnTime,
   };
 }
 
-async function repeat(run: RunRace, plan: Plan, only: string): Promise<TriedRaces> {
-  const { followsOrder } = await run(plan, only.split(" "));
-  if (!followsOrder) throw new Error(`The actors cannot take the order "${only}"`);
-  return { runs: 1, interruptions: -1, leftOut: 0, exhaustive: false };
+function runDrawn(
+  { options, plan, run, trial }: Runs,
+  seed: number,
+  pauseMs: number,
+): Promise<void> {
+  const expiries = options.maxInterruptions ?? INTERRUPTIONS_MAX;
+  return run(new DrawnRace(trial, plan, { seed, pauseMs, expiries }));
 }
 
-function reportOf({ choices, isTogether, story }: Race): string {
+/** Returns the number of runs. It begins none that is likely to end after its time. */
+async function draw(runs: Runs, overlaps: string[][]): Promise<number> {
+  const pauseMs = runs.plan.pauses.longestMs;
+  const {
+    drawMs = pauseMs > 0 ? DRAW_MS.withPauses : DRAW_MS.without,
+    seed = Number.parseInt(randomHex(4), 16),
+  } = runs.options;
+  const seeds = new Random(seed);
+  const endMs = realTime.nowMs() + drawMs;
+  let count = 0;
+  for (let longestMs = 0; realTime.nowMs() + 1.5 * longestMs < endMs; count++) {
+    const beganMs = realTime.nowMs();
+    // Every other run is one of the search's, in which the pauses now overlap.
+    const [order] =
+      count % 2 === 0 && overlaps.length > 0
+        ? overlaps.splice(seeds.below(overlaps.length), 1)
+        : [];
+    await (order === undefined
+      ? runDrawn(runs, seeds.u32(), pauseMs)
+      : runs.run(new OrderedRace(runs.trial, runs.plan, order)));
+    longestMs = Math.max(longestMs, realTime.nowMs() - beganMs);
+  }
+  return count;
+}
+
+async function repeat(runs: Runs, only: string): Promise<TriedRaces> {
+  const [, seed, pauseMs] = DRAW.exec(only) ?? [];
+  if (seed !== undefined) {
+    for (let count = 0; count < DRAWN_REPEATS; count++)
+      await runDrawn(runs, Number(seed), Number(pauseMs));
+    return { runs: 0, drawnRuns: DRAWN_REPEATS, interruptions: -1, leftOut: 0 };
+  }
+  const race = new OrderedRace(runs.trial, runs.plan, only.split(" "));
+  await runs.run(race);
+  if (!race.followsOrder) throw new Error(`The actors cannot take the order "${only}"`);
+  return { runs: 1, drawnRuns: 0, interruptions: -1, leftOut: 0 };
+}
+
+function reportOf({ only, story }: Race): string {
   const lines = story.slice(0, STEPS_SHOWN).map((line, at) => `  ${at + 1}. ${line}`);
   if (story.length > STEPS_SHOWN) lines.push(`  and ${story.length - STEPS_SHOWN} more steps`);
-  // The race takes the first option by itself.
-  const end = choices.findLastIndex(({ options, taken }) => taken !== options[0]) + 1;
-  const only = isTogether
-    ? [TOGETHER]
-    : choices.slice(0, Math.max(end, 1)).map(({ taken }) => taken.label);
-  return `\n${lines.join("\n")}\nRepeat this run by adding the option { only: "${only.join(" ")}" }`;
+  return `\n${lines.join("\n")}\nRepeat this run by adding the option { only: "${only}" }`;
 }
 
-/** Resolves with the error of an actor or of the check, or null. Rejects if any code hangs. */
+/** Rejects if an actor or the check fails. */
 async function runRace(
   trial: Trial,
   race: Race,
   check: (results: unknown[]) => unknown,
   beforeEach: () => unknown = () => {},
-): Promise<Error | null> {
-  const errorOf = (text: string, failure: Failure): Error => {
-    const error = failureOf(text, failure, reportOf(race));
-    if (failure.hangs) throw error;
-    return error;
-  };
+): Promise<void> {
   await trial.reset();
   const unprepared = await trial.attempt(() => beforeEach());
   if (unprepared !== null) throw failureOf("beforeEach fails", unprepared);
@@ -156,11 +192,10 @@ async function runRace(
   race.stop();
   if (failed?.hangs === false) await trial.attempt(() => race.ended());
   await trial.settle(0);
-  if (failed !== null) return errorOf("An actor fails", failed);
+  if (failed !== null) throw failureOf("An actor fails", failed, reportOf(race));
   const refuted = await trial.attempt(() => verdictOf(() => check(results)));
-  const error = refuted && errorOf("The check fails", refuted);
+  if (refuted !== null) throw failureOf("The check fails", refuted, reportOf(race));
   await trial.settle(0);
-  return error;
 }
 
 function planOf(actors: Actors, options: TryRacesOptions): Plan {
@@ -170,22 +205,20 @@ function planOf(actors: Actors, options: TryRacesOptions): Plan {
     throw new TypeError("tryRaces() takes an array or object of functions, as in [() => buy()]");
   checkCount("maxInterruptions", maxInterruptions, 0);
   checkCount("maxRuns", maxRuns, 1);
-  checkMs({ waitMs });
+  checkCount("seed", options.seed ?? 0, 0);
+  checkMs({ waitMs, drawMs: options.drawMs ?? 0 });
   const pattern = expire === false ? null : expire === true ? "*" : expire;
   checkPattern("expire", pattern ?? undefined);
-  if (
-    only !== undefined &&
-    only !== TOGETHER &&
-    !/^[scx]\d+( [sx]\d+| c\d+(:\d+)?| w)*$/.test(only)
-  )
+  if (only !== undefined && !ORDER.test(only) && !DRAW.test(only))
     throw new TypeError('only is an order that a failure has printed, as in "s1 c1 s2"');
   return {
     actors: named.map(([name, act], at) => [Array.isArray(actors) ? `actor ${at + 1}` : name, act]),
     expire: pattern,
     pauses: new Pauses(waitMs),
     keys: [],
-    habits: [],
-    isShared: false,
+    steps: 0,
+    connections: [],
+    beforePauses: new Set(),
   };
 }
 
@@ -206,24 +239,15 @@ export async function tryRaces(
       ? sandbox.Array.from(results)
       : sandbox.Object.fromEntries(first.actors.map(([name], at) => [name, results[at]]));
   const checkAll = (results: unknown[]): unknown => check(shaped(results) as never);
-  /** Of a run that has not waited out a pause. Its order may not repeat, so it is the last resort. */
-  let hasty: Error | null = null;
-  const run: RunRace = async (plan, order) => {
-    for (;;) {
-      const { limitMs } = plan.pauses;
-      const race = new Race(trial, plan, order);
-      const error = await runRace(trial, race, checkAll, options.beforeEach);
-      if (race.hasOverdue && plan.pauses.limitMs > limitMs) hasty ??= error;
-      else if (error === null) return race;
-      else throw error;
-    }
-  };
+  const run = (race: Race): Promise<void> => runRace(trial, race, checkAll, options.beforeEach);
   return await trial.conduct(async () => {
     // The first run also connects clients and loads scripts, so its steps are untypical.
-    const plan = (await run(first, [])).learned;
-    const { only } = options;
-    const tried = await (only === undefined ? search(run, plan, options) : repeat(run, plan, only));
-    if (hasty !== null) throw hasty;
-    return tried;
+    const warmUp = new OrderedRace(trial, first, []);
+    await run(warmUp);
+    const runs = { trial, plan: warmUp.learned, options, run };
+    if (options.only !== undefined) return await repeat(runs, options.only);
+    const overlaps = new Overlaps();
+    const searched = await search(runs, overlaps);
+    return { ...searched, drawnRuns: await draw(runs, overlaps.orders) };
   });
 }
