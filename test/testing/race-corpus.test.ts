@@ -3,7 +3,7 @@
  * runs, `tryRaces` must find with 19 of 20 seeds. Both must pass each correction.
  */
 import assert from "node:assert/strict";
-import { describe, type TestContext, test } from "node:test";
+import { describe, mock, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { startServer } from "../../src/testing/server.ts";
@@ -91,14 +91,15 @@ async function compare(t: TestContext, program: Program, isShared: boolean): Pro
   const failureOf = (options: TryRacesOptions): Promise<string | null> =>
     race(server, kit, program, false, options).then(
       () => null,
-      ({ message }) => (assert.match(message, /^The check fails/), message),
+      (error) => (error.message.startsWith("The check fails") ? error.message : Promise.reject(error)),
     );
   const first = await failureOf({ seed: SEED });
   // The search does not depend on the seed.
   const needsDraws = first === null || /only: "(?:drawn|.* overlap)/.test(first);
   let misses = first === null ? 1 : 0;
   for (let seed = SEED + 1; needsDraws && seed < SEED + SEEDS; seed++)
-    if ((await failureOf({ seed })) === null) misses++;
+    // To save time, the draws first get their chance without the search.
+    if (!(await failureOf({ seed, maxRuns: 1 })) && !(await failureOf({ seed }))) misses++;
   const finder = needsDraws ? `draws, with ${SEEDS - misses} of ${SEEDS} seeds` : "the search";
   t.diagnostic(`Redis: ${Math.round(100 * share)}% of the runs. tryRaces: ${finder}`);
   if (share >= 0.03) assert.ok(misses <= 1, `${misses} seeds miss it, from ${seedText(SEED)}`);
@@ -108,6 +109,7 @@ async function compare(t: TestContext, program: Program, isShared: boolean): Pro
 
 // The programs mostly wait, so they run side by side.
 describe(`races, ${seedText(SEED)}`, { ...needs("redis-8"), concurrency: 6 }, () => {
+  mock.method(process, "emitWarning", () => {});
   for (const [name, program] of Object.entries(PROGRAMS))
     for (const isShared of isLong || SHORT.includes(name) ? [false, true] : [])
       test(`${name}, ${isShared ? "on one client" : "with a client each"}`, (t) =>

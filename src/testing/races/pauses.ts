@@ -18,7 +18,7 @@ export class Pauses {
   readonly holdMs: number;
   /** 0 while no actor has paused. */
   longestMs = 0;
-  readonly #leastMs: number;
+  #leastMs: number;
 
   constructor(leastMs: number) {
     this.#leastMs = leastMs;
@@ -28,6 +28,12 @@ export class Pauses {
   /** How long a race waits for a pause to end. */
   get limitMs(): number {
     return Math.min(this.holdMs, Math.max(this.#leastMs, MARGIN * this.longestMs));
+  }
+
+  /** Keeps the limit, but forgets the pauses so far: a client that connects looks like one. */
+  endWarmUp(): void {
+    this.#leastMs = this.limitMs;
+    this.longestMs = 0;
   }
 
   measure(ms: number): void {

@@ -122,11 +122,18 @@ export abstract class Race {
     await quiet(this.trial.subject.runners, 0, NOISE_MS);
   }
 
+  /** Changes when a client does something, or an actor ends. */
+  get #activity(): number {
+    const taps = tapsOf(this.trial.subject.runners);
+    return taps.reduce((sum, tap) => sum + tap.activity(), this.actors.length - this.running);
+  }
+
   /** Lets a moment pass. */
   protected async wait(isHolding: boolean): Promise<void> {
     const beganMs = realTime.nowMs();
+    const before = this.#activity;
     await realTime.sleep(1);
-    await this.quiet();
+    if (this.#activity !== before) await this.quiet();
     const ms = realTime.nowMs() - beganMs;
     this.waitedMs += ms;
     if (isHolding) this.#heldMs += ms;

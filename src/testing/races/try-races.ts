@@ -244,6 +244,7 @@ export async function tryRaces(
     // The first run also connects clients and loads scripts, so its steps are untypical.
     const warmUp = new OrderedRace(trial, first, []);
     await run(warmUp);
+    first.pauses.endWarmUp();
     const runs = { trial, plan: warmUp.learned, options, run };
     if (options.only !== undefined) return await repeat(runs, options.only);
     const overlaps = new Overlaps();
