@@ -27,7 +27,8 @@ net.Socket.prototype.connect = function (...values) {
   const [first, second] = values.flat();
   const { host, path, port } =
     typeof first === "object" ? first : { port: first, host: typeof second === "string" && second };
-  const isOwn = isLocal(host) && (port >= 32768 || port === globalThis.ownPort || port == process.env.OWN_PORT);
+  const isNamed = port === globalThis.ownPort || port === Number(process.env.OWN_PORT);
+  const isOwn = isLocal(host) && (port >= 32768 || isNamed);
   if (!path && !isOwn) stop(host + ":" + port);
   return connect.apply(this, values);
 };

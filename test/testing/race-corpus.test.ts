@@ -3,7 +3,7 @@
  * runs, `tryRaces` must find with 19 of 20 seeds. Both must pass each correction.
  */
 import assert from "node:assert/strict";
-import { describe, mock, type TestContext, test } from "node:test";
+import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { startServer } from "../../src/testing/server.ts";
@@ -82,36 +82,66 @@ function race(
   });
 }
 
-async function compare(t: TestContext, program: Program, isShared: boolean): Promise<void> {
+type Variant = { readonly title: string; readonly program: Program; readonly isShared: boolean };
+
+/** The broken program's report, or null if `tryRaces` passes it. */
+function reportOf(server: TestServer, kit: Installed, program: Program, options: TryRacesOptions) {
+  return race(server, kit, program, false, options).then(
+    () => null,
+    (error) => (error.message.startsWith("The check fails") ? error.message : Promise.reject(error)),
+  );
+}
+
+/** Returns the seeds that miss a race which the loop finds. */
+async function compare(t: TestContext, { isShared, program }: Variant): Promise<number[]> {
   const [reference, server] = [await startReference(), await startServer()];
   const real = await install(t, (reference.address as { port: number }).port, program, isShared);
   const kit = await install(t, server.port, program, isShared);
   t.after(() => Promise.all([reference.stop(), server.stop()]));
   const share = await loop(real, program, false);
-  const failureOf = (options: TryRacesOptions): Promise<string | null> =>
-    race(server, kit, program, false, options).then(
-      () => null,
-      (error) => (error.message.startsWith("The check fails") ? error.message : Promise.reject(error)),
-    );
-  const first = await failureOf({ seed: SEED });
+  const missed: number[] = [];
+  let isSearched = false;
   // The search does not depend on the seed.
-  const needsDraws = first === null || /only: "(?:drawn|.* overlap)/.test(first);
-  let misses = first === null ? 1 : 0;
-  for (let seed = SEED + 1; needsDraws && seed < SEED + SEEDS; seed++)
-    // To save time, the draws first get their chance without the search.
-    if (!(await failureOf({ seed, maxRuns: 1 })) && !(await failureOf({ seed }))) misses++;
-  const finder = needsDraws ? `draws, with ${SEEDS - misses} of ${SEEDS} seeds` : "the search";
-  t.diagnostic(`Redis: ${Math.round(100 * share)}% of the runs. tryRaces: ${finder}`);
-  if (share >= 0.03) assert.ok(misses <= 1, `${misses} seeds miss it, from ${seedText(SEED)}`);
+  for (let seed = SEED; seed < SEED + (share >= 0.03 ? SEEDS : 1) && !isSearched; seed++) {
+    const report = await reportOf(server, kit, program, { seed });
+    if (report === null) missed.push(seed);
+    isSearched = seed === SEED && report !== null && !/only: "(?:drawn|.* overlap)/.test(report);
+  }
+  const finder = isSearched ? "the search finds it" : `${missed.length} seeds miss it`;
+  t.diagnostic(`wrong in ${Math.round(100 * share)}% of the runs on Redis; ${finder}`);
   assert.equal(await loop(real, program, true), 0, "the correction is wrong on Redis");
   await race(server, kit, program, true, { seed: SEED });
+  return share >= 0.03 ? missed : [];
 }
 
+const VARIANTS = Object.entries(PROGRAMS)
+  .filter(([name]) => isLong || SHORT.includes(name))
+  .sort(([, a], [, b]) => b.pauseMs - a.pauseMs)
+  .flatMap(([name, program]): Variant[] => [
+    { title: `${name}, with a client each`, program, isShared: false },
+    { title: `${name}, on one client`, program, isShared: true },
+  ]);
+const misses = new Map<Variant, number[]>();
+
 // The programs mostly wait, so they run side by side.
-describe(`races, ${seedText(SEED)}`, { ...needs("redis-8"), concurrency: 6 }, () => {
-  mock.method(process, "emitWarning", () => {});
-  for (const [name, program] of Object.entries(PROGRAMS))
-    for (const isShared of isLong || SHORT.includes(name) ? [false, true] : [])
-      test(`${name}, ${isShared ? "on one client" : "with a client each"}`, (t) =>
-        compare(t, program, isShared));
+describe(`programs, ${seedText(SEED)}`, { ...needs("redis-8"), concurrency: 8 }, () => {
+  for (const variant of VARIANTS)
+    test(variant.title, async (t) => void misses.set(variant, await compare(t, variant)));
+});
+
+// Side by side, a call has had only a part of the thread for its time.
+test("at most one seed misses a race when it runs alone", needs("redis-8"), async (t) => {
+  assert.equal(misses.size, VARIANTS.length);
+  for (const [{ isShared, program, title }, seeds] of misses) {
+    if (seeds.length <= 1) continue;
+    await t.test(title, async (t) => {
+      const server = await startServer();
+      const kit = await install(t, server.port, program, isShared);
+      t.after(() => server.stop());
+      const missed: number[] = [];
+      for (const seed of seeds)
+        if ((await reportOf(server, kit, program, { seed })) === null) missed.push(seed);
+      assert.ok(missed.length <= 1, `the seeds ${missed} miss it; ${seedText(SEED)}`);
+    });
+  }
 });

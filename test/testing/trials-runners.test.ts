@@ -22,7 +22,8 @@ test("races", async () => {
   for (const isFixed of [false, true])
     for (const race of Object.values((${classicRaces})(a, b, server.store, isFixed))) {
       const check = (results) => assert.ok(results instanceof Array && race.isRight(results));
-      const tried = server.tryRaces(race.actors, check, { ...race.options, timeoutMs: 60_000, drawMs: 100 });
+      const options = { ...race.options, timeoutMs: 60_000, drawMs: 100 };
+      const tried = server.tryRaces(race.actors, check, options);
       await (isFixed ? tried : assert.rejects(tried, /check fails/));
     }
 });

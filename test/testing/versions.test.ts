@@ -135,11 +135,14 @@ describe("other versions", needsLong(), () => {
           const connection = { host: server.host, port: server.port };
           for (const [way, duration] of [["given", 3_600_000], ["hidden", 300]]) {
             const queue = new Queue(way, { connection });
-            const worker = new Worker(way, async () => {}, { connection, limiter: { max: 1, duration } });
+            const limiter = { max: 1, duration };
+            const worker = new Worker(way, async () => {}, { connection, limiter });
             for (const job of "abc") await queue.add(job, {});
             const options = { setTime: (ms) => timers.setTime(ms), timeoutMs: 20_000 };
-            const { completed } = await server.runQueues(queue, { ...options, workers: way === "given" ? [worker] : [] });
-            console.log(way, completed.map((job) => Math.round((job.finishedOn - completed[0].finishedOn) / duration)).join());
+            const workers = way === "given" ? [worker] : [];
+            const { completed } = await server.runQueues(queue, { ...options, workers });
+            const times = completed.map((job) => job.finishedOn - completed[0].finishedOn);
+            console.log(way, times.map((ms) => Math.round(ms / duration)).join());
           }
           process.exit();
         });`,

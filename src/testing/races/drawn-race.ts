@@ -44,8 +44,8 @@ type Style = {
   readonly alignsPauses: boolean;
   /** Has less priority than the rest. */
   readonly slow: Held["kind"] | null;
-  /** One actor starts, and each other after a drawn number of steps and a drawn time. */
-  readonly staggers: boolean;
+  /** Unless they are "free", one actor starts, and each other after a drawn count or time. */
+  readonly starts: "free" | "by steps" | "by time";
   /** The chance of an expiry before a request. */
   readonly expiry: number;
 };
@@ -60,6 +60,22 @@ const PAUSES_MAX = 5;
 const IDLE_WEIGHT = 0.15;
 const SLOW_WEIGHT = 0.1;
 
+/** Without pauses, the search has covered the requests, so replies and messages matter most. */
+function drawStyle(random: Random, hasPauses: boolean): Style {
+  const slow = random.pick([null, "message", "reply", hasPauses ? "request" : "reply"] as const);
+  // A late start would come after the slow replies.
+  const staggers = slow !== "reply" && random.chance(0.5);
+  const starts = hasPauses && random.chance(0.4) ? "by time" : staggers ? "by steps" : "free";
+  return {
+    slow,
+    starts,
+    patience: starts === "by time" ? 0 : random.pick([0, 0, 0.4, 1]),
+    company: random.pick(hasPauses ? [0, 0, 0, 0.5, 1] : [0, 0, 0, 0, 0.5]),
+    alignsPauses: starts !== "by time" && random.chance(0.6),
+    expiry: random.pick([0.2, 0.5]),
+  };
+}
+
 export class DrawnRace extends Race {
   readonly #draw: Draw;
   readonly #tickets = new Map<string, Ticket>();
@@ -68,8 +84,8 @@ export class DrawnRace extends Race {
   /** The connections whose next output follows requests of their own. */
   readonly #asking = new Map<Connection, RanBatch>();
   readonly #style: Style;
-  /** When each actor may start. `waitedMs` is set once its step has come. */
-  readonly #turns: { readonly actor: Actor; step: number; ms: number; waitedMs?: number }[];
+  /** When each actor may start. */
+  readonly #turns: { readonly actor: Actor; readonly step: number; readonly ms: number }[];
   #outputs: [Connection, HeldOutput][] = [];
   #expiriesLeft: number;
   #delayedMs = 0;
@@ -79,21 +95,17 @@ export class DrawnRace extends Race {
     this.#draw = draw;
     this.#expiriesLeft = draw.expiries;
     const random = this.#random("style");
-    this.#style = {
-      patience: random.pick([0, 0, 0.4, 1]),
-      company: random.pick([0, 0, 0, 0.5, 1]),
-      alignsPauses: random.chance(0.5),
-      slow: random.pick([null, "request", "reply", "reply", "message"] as const),
-      staggers: random.chance(0.5),
-      expiry: random.pick([0.2, 0.5]),
-    };
+    this.#style = drawStyle(random, draw.pauseMs > 0);
     // A drawn run also has a step for each reply.
-    const steps = 2 * plan.steps * (1 - 1 / this.actors.length);
+    const others = 1 - 1 / this.actors.length;
+    const steps = 2 * plan.steps * others;
+    const spanMs = draw.pauseMs * Math.min(PAUSES_MAX, Math.max(1, plan.waits * others));
     const leader = random.pick(this.actors);
     this.#turns = this.actors.map((actor) => {
-      const share = random.chance(0.5) ? 0 : random.float();
-      if (actor === leader || !this.#style.staggers) return { actor, step: 0, ms: 0 };
-      return { actor, step: 1 + random.float() * steps, ms: share * draw.pauseMs };
+      const [share, { starts }] = [random.float(), this.#style];
+      if (actor === leader || starts === "free") return { actor, step: 0, ms: 0 };
+      if (starts === "by time") return { actor, step: 1, ms: share * spanMs };
+      return { actor, step: 1 + share * steps, ms: 0 };
     });
   }
 
@@ -154,7 +166,7 @@ export class DrawnRace extends Race {
     const { priority, step } = this.#tickets.get(held.name)!;
     if (this.now - step > PASSED_MAX) return this.now - step;
     if (this.#isAligned(held)) return 0;
-    if (held.kind === "start" && this.#style.staggers) return 1 + priority;
+    if (held.kind === "start" && this.#style.starts !== "free") return 1 + priority;
     return held.kind === this.#style.slow ? SLOW_WEIGHT * priority : priority;
   }
 
@@ -225,11 +237,9 @@ export class DrawnRace extends Race {
   /** The unstarted actors whose turn has come. */
   #dueActors(hasTraffic: boolean): Actor[] {
     const turns = this.#turns.filter(({ actor }) => actor.phase === "unstarted");
-    const due = turns.filter((turn) => {
-      if (this.now < turn.step) return false;
-      turn.waitedMs ??= this.waitedMs;
-      return this.waitedMs >= turn.waitedMs + turn.ms || !this.#hasTime;
-    });
+    const due = turns.filter(
+      ({ ms, step }) => this.now >= step && (this.waitedMs >= ms || !this.#hasTime),
+    );
     const mayWait = hasTraffic || (this.running > 0 && this.#hasTime);
     return (due.length > 0 || mayWait ? due : turns.slice(0, 1)).map(({ actor }) => actor);
   }

@@ -87,7 +87,7 @@ export class OrderedRace extends Race {
     return {
       ...this.plan,
       connections,
-      steps: this.now,
+      steps: this.now, waits: this.choices.filter(({ followsWait }) => followsWait).length,
       keys: this.expiries.keys,
       beforePauses: this.#beforePauses,
     };

@@ -142,7 +142,7 @@ async function draw(runs: Runs, overlaps: string[][]): Promise<number> {
   const seeds = new Random(seed);
   const endMs = realTime.nowMs() + drawMs;
   let count = 0;
-  for (let longestMs = 0; realTime.nowMs() + 1.5 * longestMs < endMs; count++) {
+  for (let longestMs = 0; realTime.nowMs() + longestMs < endMs; count++) {
     const beganMs = realTime.nowMs();
     // Every other run is one of the search's, in which the pauses now overlap.
     const [order] =
@@ -217,6 +217,7 @@ function planOf(actors: Actors, options: TryRacesOptions): Plan {
     pauses: new Pauses(waitMs),
     keys: [],
     steps: 0,
+    waits: 0,
     connections: [],
     beforePauses: new Set(),
   };
