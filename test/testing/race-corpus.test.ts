@@ -88,7 +88,8 @@ type Variant = { readonly title: string; readonly program: Program; readonly isS
 function reportOf(server: TestServer, kit: Installed, program: Program, options: TryRacesOptions) {
   return race(server, kit, program, false, options).then(
     () => null,
-    (error) => (error.message.startsWith("The check fails") ? error.message : Promise.reject(error)),
+    (error) =>
+      error.message.startsWith("The check fails") ? error.message : Promise.reject(error),
   );
 }
 

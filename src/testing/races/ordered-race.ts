@@ -87,7 +87,8 @@ export class OrderedRace extends Race {
     return {
       ...this.plan,
       connections,
-      steps: this.now, waits: this.choices.filter(({ followsWait }) => followsWait).length,
+      steps: this.now,
+      waits: this.choices.filter(({ followsWait }) => followsWait).length,
       keys: this.expiries.keys,
       beforePauses: this.#beforePauses,
     };
