@@ -3,7 +3,7 @@
  * runs, `tryRaces` must find with 19 of 20 seeds. Both must pass each correction.
  */
 import assert from "node:assert/strict";
-import { describe, type TestContext, test } from "node:test";
+import { describe, mock, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { Redis } from "ioredis";
 import { startServer } from "../../src/testing/server.ts";
@@ -102,9 +102,11 @@ async function compare(t: TestContext, { isShared, program }: Variant): Promise<
   const share = await loop(real, program, false);
   const missed: number[] = [];
   let isSearched = false;
-  // The search does not depend on the seed.
+  // The search does not depend on the seed, so it is cut short after the first.
+  let maxRuns: number | undefined;
   for (let seed = SEED; seed < SEED + (share >= 0.03 ? SEEDS : 1) && !isSearched; seed++) {
-    const report = await reportOf(server, kit, program, { seed });
+    const report = await reportOf(server, kit, program, { seed, maxRuns });
+    maxRuns ??= report?.includes('only: "drawn') ? 1 : 20;
     if (report === null) missed.push(seed);
     isSearched = seed === SEED && report !== null && !/only: "(?:drawn|.* overlap)/.test(report);
   }
@@ -126,11 +128,12 @@ const misses = new Map<Variant, number[]>();
 
 // The programs mostly wait, so they run side by side.
 describe(`programs, ${seedText(SEED)}`, { ...needs("redis-8"), concurrency: 8 }, () => {
+  mock.method(process, "emitWarning", () => {});
   for (const variant of VARIANTS)
     test(variant.title, async (t) => void misses.set(variant, await compare(t, variant)));
 });
 
-// Side by side, a call has had only a part of the thread for its time.
+// Above, a call has had only a part of the thread for its time, and a part of the search.
 test("at most one seed misses a race when it runs alone", needs("redis-8"), async (t) => {
   assert.equal(misses.size, VARIANTS.length);
   for (const [{ isShared, program, title }, seeds] of misses) {
