@@ -42,6 +42,8 @@ const INTERRUPTIONS_MAX = 2;
 const RUNS_MAX = 200;
 const WAIT_MS = 100;
 const DRAW_MS = { withPauses: 3000, without: 500 };
+/** Jest and Vitest give a test 5 s. */
+const CALL_MS = 4500;
 /** Real time differs from run to run, so `only` tries a drawn run several times. */
 const DRAWN_REPEATS = 5;
 const STEPS_SHOWN = 100;
@@ -132,13 +134,18 @@ function runDrawn(
   return run(new DrawnRace(trial, plan, { seed, pauseMs, expiries }));
 }
 
+/** Gives up at most half of the time, and only if the call then fits a runner's timeout. */
+function defaultDrawMs(pauseMs: number, spentMs: number): number {
+  const fullMs = pauseMs > 0 ? DRAW_MS.withPauses : DRAW_MS.without;
+  const leftMs = CALL_MS - spentMs;
+  return leftMs < fullMs / 2 ? fullMs : Math.min(fullMs, leftMs);
+}
+
 /** Returns the number of runs. It begins none that is likely to end after its time. */
-async function draw(runs: Runs, overlaps: string[][]): Promise<number> {
+async function draw(runs: Runs, overlaps: string[][], spentMs: number): Promise<number> {
   const pauseMs = runs.plan.pauses.longestMs;
-  const {
-    drawMs = pauseMs > 0 ? DRAW_MS.withPauses : DRAW_MS.without,
-    seed = Number.parseInt(randomHex(4), 16),
-  } = runs.options;
+  const { drawMs = defaultDrawMs(pauseMs, spentMs), seed = Number.parseInt(randomHex(4), 16) } =
+    runs.options;
   const seeds = new Random(seed);
   const endMs = realTime.nowMs() + drawMs;
   let count = 0;
@@ -242,6 +249,7 @@ export async function tryRaces(
   const checkAll = (results: unknown[]): unknown => check(shaped(results) as never);
   const run = (race: Race): Promise<void> => runRace(trial, race, checkAll, options.beforeEach);
   return await trial.conduct(async () => {
+    const beganMs = realTime.nowMs();
     // The first run also connects clients and loads scripts, so its steps are untypical.
     const warmUp = new OrderedRace(trial, first, []);
     await run(warmUp);
@@ -250,6 +258,9 @@ export async function tryRaces(
     if (options.only !== undefined) return await repeat(runs, options.only);
     const overlaps = new Overlaps();
     const searched = await search(runs, overlaps);
-    return { ...searched, drawnRuns: await draw(runs, overlaps.orders) };
+    return {
+      ...searched,
+      drawnRuns: await draw(runs, overlaps.orders, realTime.nowMs() - beganMs),
+    };
   });
 }
