@@ -49,7 +49,7 @@ const MAIN: readonly string[] = [
 const LONG_IN_FULL: readonly string[] = [
   ...["test/cluster/kills.", "test/cluster/spanning.", "test/process/admin."],
   ...["test/soak/", "test/compat/members."],
-  ...["test/testing/runner-configurations.", "test/testing/race-corpus."],
+  "test/testing/runner-configurations.",
 ];
 
 /** Random tests whose long forms have larger sizes or fixed cases, and not only more rounds. */
@@ -64,6 +64,7 @@ const LARGEST: readonly string[] = [
 const SELDOM_DRAWN: readonly string[] = [
   ...["test/chaos/bullmq.", "test/chaos/linearizable.", "test/chaos/chaos.", "sim/quorum/faults."],
   ...["test/search/spanning-answers.", "test/links/soak.", "test/eviction/soak."],
+  "test/testing/race-corpus.",
 ];
 
 const LONG_IN_RELEASE: readonly string[] = [...LARGEST, ...SELDOM_DRAWN];

@@ -4,8 +4,8 @@
  * Both forms replace each root in `near` with the likely record or 0, and store the record's
  * position or -1 in `found`.
  *
- * A kernel sees one chunk of the heap. It follows each row's pointers while they stay in that chunk,
- * and returns a bit for each chunk in which a row goes on.
+ * A kernel sees one chunk of the heap. It follows each row's pointers while they stay in that
+ * chunk, and returns a bit for each chunk in which a row goes on.
  *
  *   row   pointer | hash | stage, from 0 | position
  */

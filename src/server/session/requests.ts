@@ -1,7 +1,7 @@
 /**
  * Runs the requests of one read in order. Short ones are rows of a batch, and those with many
- * arguments are scanned one by one. The parser handles the rest: partial, inline, long and malformed
- * requests.
+ * arguments are scanned one by one. The parser handles the rest: partial, inline, long and
+ * malformed requests.
  */
 
 import { Args } from "../../base/args.ts";
