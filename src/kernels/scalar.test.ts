@@ -67,7 +67,7 @@ test("every kernel has a twin", () => {
   assert.deepEqual(Object.keys(wasm).sort(), [...Object.keys(CALLS), "prefetchTables"].sort());
 });
 
-for (const name of Object.keys(CALLS) as (keyof KernelSet)[]) {
+for (const name of Object.keys(CALLS) as (keyof typeof CALLS)[]) {
   test(`${name} and its twin return and write the same`, () => {
     seeded(1, (random) => {
       const shared = Buffer.from(memory.buffer, 0, 3 * REGION);

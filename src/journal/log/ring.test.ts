@@ -106,7 +106,7 @@ test(`requests share an entry only up to a place that somebody knows (${seedText
   let [requests, entries] = [0, 0];
   const take = () => {
     for (; reader.read(); entries++) {
-      read[reader.database] += Buffer.from(reader.source.subarray(reader.start, reader.end));
+      read[reader.database]! += Buffer.from(reader.source.subarray(reader.start, reader.end));
       reader.drop();
       known.delete(reader.next);
     }
