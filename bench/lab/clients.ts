@@ -130,7 +130,7 @@ export const clients: Experiment = {
       ],
       rows: groupedBy(rows, 4),
       notes: [
-        "The guide is docs/guide/clients-in-production.md.",
+        "The guide is docs/clients.md.",
         `A silent node counts as failed after ${FAILURE_TIMEOUT_MS / 1000} s. A lone server is restarted, or thawed after ${THAW_MS / 1000} s.`,
         `The proxy leads to a quorum's primary, and learns of a new one after ${PROXY_LAG_MS / 1000} s.`,
         `Stuck writers and pops, and deaf subscribers, did not work again ${DEFAULTS_LIMIT_MS / 1000} s after there was a primary; with the guide's settings, ${CONFIGURED_LIMIT_MS / 1000} s.`,

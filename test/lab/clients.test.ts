@@ -8,11 +8,11 @@ import { executable } from "../support/build.ts";
 import { needsOurs, needsPosix, repositoryRoot } from "../support/environment.ts";
 import { rowsOf, runLab } from "./lab.ts";
 
-const SHOWN = ["ioredis-options.ts", "node-redis-options.ts", "supervise.ts", "bullmq-options.ts"];
+const SHOWN = ["ioredis-options.ts", "node-redis-options.ts", "bullmq-options.ts"];
 const afterFirstLine = (text: string): string => text.slice(text.indexOf("\n")).trim();
 
 test("the guide shows the code that the experiment runs", () => {
-  const blocks = blocksOf("docs/guide/clients-in-production.md");
+  const blocks = blocksOf("docs/clients.md");
   for (const name of SHOWN) {
     const source = readFileSync(join(repositoryRoot, "bench/lab/clients", name), "utf8");
     const shown = blocks.find((block) => fileName(block) === name)?.text ?? "";

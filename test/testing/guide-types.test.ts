@@ -7,15 +7,7 @@ import { wholePackage } from "../support/build.ts";
 import { repositoryRoot } from "../support/environment.ts";
 import { MODULES, Project } from "./project.ts";
 
-const PAGES = [
-  "test-with-it",
-  "faults",
-  "races",
-  "queues",
-  "process-tree",
-  "replace-mocks",
-  "without-a-socket",
-];
+const PAGES = ["test", "break"];
 const FLAGS = "--noEmit --strict --skipLibCheck --types node --module nodenext --target es2023";
 
 const project = new Project();
@@ -25,7 +17,7 @@ test("the examples compile", async () => {
   await wholePackage();
   const types = path.join(project.folder, "node_modules/zerohop/dist/types");
   cpSync(path.join(repositoryRoot, "dist/types"), types, { recursive: true });
-  const blocks = PAGES.flatMap((page) => blocksOf(`docs/guide/${page}.md`));
+  const blocks = PAGES.flatMap((page) => blocksOf(`docs/${page}.md`));
   const programs = blocks.filter(({ language }) => language === "js");
   const files = Object.fromEntries(
     programs.map(({ line, text }, i) => [`${i}-line-${line}.mts`, text]),

@@ -277,9 +277,7 @@ test("the close of a real folder's server works as a hook of Vitest", async () =
 });
 
 test("the guide's three mistakes are found, and a fault ends with its file", async () => {
-  const { text } = blocksOf("docs/guide/faults.md").find((block) =>
-    block.text.includes("mistakes"),
-  )!;
+  const { text } = blocksOf("docs/break.md").find((block) => block.text.includes("mistakes"))!;
   const required = text
     .replace(/^import .* "node:test";$/m, "")
     .replace(/^import (.*) from (".*");$/gm, "const $1 = require($2);");

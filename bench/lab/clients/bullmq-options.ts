@@ -1,4 +1,4 @@
-/** The options of BullMQ that docs/guide/clients-in-production.md shows. */
+/** The options of BullMQ that docs/clients.md shows. */
 import type { RedisOptions } from "ioredis";
 
 export const plain: RedisOptions = {

@@ -1,4 +1,4 @@
-/** The options of ioredis that docs/guide/clients-in-production.md shows. */
+/** The options of ioredis that docs/clients.md shows. */
 import type { ClusterOptions, Redis, RedisOptions } from "ioredis";
 
 export const plain: RedisOptions = {

@@ -1,4 +1,4 @@
-/** The options of node-redis that docs/guide/clients-in-production.md shows. */
+/** The options of node-redis that docs/clients.md shows. */
 import type { RedisClusterOptions, RedisSentinelOptions } from "redis";
 
 export const sentinel: Partial<RedisSentinelOptions> = {

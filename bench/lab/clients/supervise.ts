@@ -1,4 +1,4 @@
-/** The code for node-redis that docs/guide/clients-in-production.md shows. */
+/** Makes node-redis leave a frozen server or a former primary: see docs/clients.md. */
 type Client = { connect(): Promise<unknown>; destroy(): unknown };
 type Subscriber = {
   subscribe(channel: string, listener: () => void): Promise<unknown>;

@@ -47,7 +47,7 @@ export const SEARCH_REFUSALS: readonly string[] = [
   "`FT.CREATE` refuses `GEOSHAPE`, phonetic matchers other than `dm:en`, and the languages Basque, Catalan, Tagalog and Yiddish. `FT.ALTER` refuses `SKIPINITIALSCAN`.",
   "Queries refuse `EXPLAINSCORE`, `EXPANDER`, `FORMAT EXPAND`, `WITHRAWIDS`, the reducers `COLLECT` and `HLL`, `matched_terms`, and weeks and centuries in `parsetime`. Only `FT.AGGREGATE` has `WITHCURSOR`. It has no `WITHSORTKEYS`, and `FT.SEARCH` has no `LOAD`.",
   "[Some commands](../limits.md#not-there-yet) are missing. As in Redis, `@field:*` is a syntax error.",
-  "Under a [target](../guide/test-with-it.md#name-your-production-server), these are refused too, since Redis refuses them: a `*` beside other conditions; several conditions before `=>[KNN …]` without parentheses around them; `EF_RUNTIME` on a `FLAT` field; a distance named like a field; and `APPLY` or `FILTER` on a field that is neither loaded nor `SORTABLE`.",
+  "Under a [target](../test.md#name-your-production-server), these are refused too, since Redis refuses them: a `*` beside other conditions; several conditions before `=>[KNN …]` without parentheses around them; `EF_RUNTIME` on a `FLAT` field; a distance named like a field; and `APPLY` or `FILTER` on a field that is neither loaded nor `SORTABLE`.",
 ];
 
 export const SEARCH_COSTS: readonly string[] = [

@@ -74,7 +74,7 @@ export const PROCESS: readonly DirectiveSpec[] = [
     default: "",
     set: "fixed",
     summary:
-      "Your production server, such as `redis-7.2 cluster`. Clients are refused [what it would refuse](../guide/test-with-it.md#name-your-production-server).",
+      "Your production server, such as `redis-7.2 cluster`. Clients are refused [what it would refuse](../test.md#name-your-production-server).",
     differs: "ZeroHop only.",
   },
   {
