@@ -49,7 +49,14 @@ const KNOWN: ReadonlySet<string> = new Set([
   "kill",
 ]);
 /** Packages that programs of the pages may import. */
-const PACKAGES: readonly string[] = ["ioredis", "redis", "redis-om", "bullmq", "@upstash"];
+const PACKAGES: readonly string[] = [
+  "ioredis",
+  "redis",
+  "redis-om",
+  "bullmq",
+  "@upstash",
+  "@opentelemetry",
+];
 
 export type Outcome = { readonly code: number; readonly printed: string };
 
