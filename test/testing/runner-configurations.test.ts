@@ -7,6 +7,7 @@ import { cpSync, readFileSync } from "node:fs";
 import path from "node:path";
 import { after, before, describe, test } from "node:test";
 import { Redis } from "ioredis";
+import { settleVitest } from "../../src/testing/system/vitest-run.ts";
 import { isLong, needs, repositoryRoot } from "../support/environment.ts";
 import { startReference } from "../support/servers.ts";
 import { MODULES, Project } from "./project.ts";
@@ -36,6 +37,15 @@ const FILES = {
     require("zerohop/testing").passThrough(process.env.REDIS_URL);
     return require("./seed.cjs")();
   };`,
+  "intercepted-flush.cjs": `module.exports = () => {
+    require("zerohop/testing").intercept(process.env.REDIS_URL);
+    return require("./flush.cjs")();
+  };`,
+  "own-preset/jest-preset.cjs": `module.exports = {
+    ...require("zerohop/register/jest-preset"),
+    setupFiles: [__dirname + "/setup.cjs"],
+  };`,
+  "own-preset/setup.cjs": 'require("zerohop/register");',
   "child.cjs": `(${call('set("child", 1)')})();`,
   "packages/unit/a.test.js": `it("flushes", ${FLUSH}, 60000);`,
   "packages/unit/package.json": '{ "name": "unit" }',
@@ -106,6 +116,23 @@ const JEST_ROWS: readonly Row[] = [
     name: "a root's hook for both",
     config: `{ ${HOOKS}, projects: [${jest("unit", PRESET)}, ${jest("real")}] }`,
     stops: UNKNOWN,
+  },
+  {
+    name: "a root's hook when only the other project has tests to run",
+    config: `{ ${HOOKS}, projects: [${jest("unit", PRESET)}, ${jest("real")}] }`,
+    words: ["packages/real"],
+    stops: UNKNOWN,
+    isShort: true,
+  },
+  {
+    name: "a preset that loads the line in a setup file of its own",
+    config: jest("unit", 'preset: "./own-preset/jest-preset.cjs"', HOOKS),
+    isShort: true,
+  },
+  {
+    name: "one project that opts out",
+    config: jest("real", PRESET, OPT_OUT, SEED),
+    writes: REAL,
   },
   {
     name: "a root's hook that passes through",
@@ -193,6 +220,18 @@ const VITEST_ROWS: readonly Row[] = [
   },
   { name: "only the real project", config: VITEST_PAIR, words: ["--project=real"], writes: REAL },
   { name: "only the other", config: VITEST_PAIR, words: ["--project=unit"] },
+  {
+    name: "a root's hook that intercepts, beside only the real project",
+    config: rootOf(
+      "",
+      'globalSetup: "./intercepted-flush.cjs"',
+      vitest("unit", PLUGIN),
+      vitest("real", "extends: false"),
+    ),
+    words: ["--project=real"],
+    writes: ["child", "test"],
+    isShort: true,
+  },
   { name: "global hooks in both", config: VITEST_PAIR, stops: UNKNOWN },
 ];
 
@@ -269,4 +308,15 @@ describe("runners", needs("redis-8"), () => {
       assert.equal(require(path.resolve("node_modules/zerohop", name + ".cjs")), require("zerohop" + name.slice(1)));`;
     await project.run(["-e", compare]);
   });
+});
+
+test("a Vitest project that runs in a browser does not keep the root's line", () => {
+  const line = path.join(repositoryRoot, "dist/register.cjs");
+  const configOf = (enabled: boolean) => {
+    return { root: "/", setupFiles: [line, "/own.js"], globalSetup: [], browser: { enabled } };
+  };
+  const projects = [false, true].map((isBrowser) => ({ name: "", config: configOf(isBrowser) }));
+  settleVitest({ config: configOf(false), projects });
+  const left = projects.map(({ config }) => config.setupFiles);
+  assert.deepEqual(left, [[line, "/own.js"], ["/own.js"]]);
 });

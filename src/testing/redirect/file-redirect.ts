@@ -64,6 +64,11 @@ export class FileRedirect {
     return this.isRunner ? this.runnerClaim : "all";
   }
 
+  /** True where a runner's process works for other projects, except at an intercepted place. */
+  leavesAlone(place?: Place): boolean {
+    return this.claim === "none" && (place === undefined || this.routes.of(place) !== "memory");
+  }
+
   /** Why this place gets no server in memory, although it is not down; or undefined. */
   refusalAt(place: Place): string | undefined {
     if (this.isFinished) return "the client's test file has ended";

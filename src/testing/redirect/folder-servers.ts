@@ -21,7 +21,7 @@ export function provideFolderServers(file: FileRedirect, engine: LazyEngine): vo
     if (file.isFinished) throw new StoreError("CLOSED The caller's test file has ended");
     const place = folderPlace(dir);
     file.followRunner();
-    if (file.routes.of(place) === "network" || file.claim === "none") {
+    if (file.routes.of(place) === "network" || file.leavesAlone(place)) {
       const real = await engine.get().ensureFolderServer(options);
       file.routes.set([real], "network");
       return real;

@@ -11,6 +11,7 @@ import { installDialHooks } from "../system/dial-hooks.ts";
 import { watchEmitters } from "../system/emitter-hook.ts";
 import { followJest } from "../system/jest-run.ts";
 import { watchOwnListeners } from "../system/own-listeners.ts";
+import type { Place } from "./addresses.ts";
 import { guardChildren } from "./child-guard.ts";
 import { isClusterClient } from "./cluster-seeds.ts";
 import { FileRedirect, type Line } from "./file-redirect.ts";
@@ -69,7 +70,7 @@ export class Redirect {
         if (isClusterClient(emitter)) this.ownerOf(null)?.seeds.add(emitter);
       });
       installDialHooks({
-        dial: (dial) => this.ownerOf(dial.realm)?.dial(dial) ?? "other",
+        dial: (dial) => this.ownerOf(dial.realm, dial.options)?.dial(dial) ?? "other",
         skipsLookup: (host, callers) =>
           this.ownerOf(null)?.routes.skipsLookup(host, callers) ?? false,
       });
@@ -96,14 +97,14 @@ export class Redirect {
   }
 
   /** The file whose redirect applies to code of this realm, or null. */
-  private ownerOf(realm: object | null): FileRedirect | null {
+  private ownerOf(realm: object | null, place?: Place): FileRedirect | null {
     const file = this.fileOfCode(realm);
     const owner = file?.lines.size ? file : (this.files.get(Object.prototype) ?? null);
     // A preload of the runner's process covers all sandboxes that have no redirect of their own. A
     // project's preset does not, since they are the files of other projects.
     if (!owner?.isRunner) return owner;
     const isOthers = realm === null ? this.runsOthers : realm !== Object.prototype;
-    return isOthers || owner.claim === "none" ? null : owner;
+    return isOthers || owner.leavesAlone(place) ? null : owner;
   }
 
   /** Null for code that belongs to no file with a redirect. */

@@ -9,6 +9,7 @@ import {
   type RunnerProject,
   settleProject,
   usesKit,
+  wantsRealRedis,
 } from "./runner-projects.ts";
 
 type Hooks = { readonly globalSetup?: string | null; readonly globalTeardown?: string | null };
@@ -71,7 +72,12 @@ function followSearches(searchSource: object, listener: JestListener): void {
     const found = (await real()) as { tests: readonly Test[] };
     if (found.tests.length > 0) projects.set(config, project);
     else projects.delete(config);
-    listener.claim(claimOf([...projects.values()], root));
+    const claim = claimOf([...projects.values()], root);
+    // A sole project has loaded the preset, even if its setup files do not show that.
+    if (!global.projects?.length) listener.claim(wantsRealRedis(project) ? "none" : "all");
+    // A root's hook also serves the projects that have no tests to run this time.
+    else if (claim === "none" && root.hasGlobalHooks && hasRoot(global)) listener.claim("unknown");
+    else listener.claim(claim);
     return found;
   });
 }

@@ -30,6 +30,15 @@ export function usesKit({ setupFiles }: Pick<RunnerProject, "setupFiles">): bool
   return setupFiles.some((path) => isOwnFile(path, LINE_FILE));
 }
 
+export function wantsRealRedis({ setupFiles }: RunnerProject): boolean {
+  return setupFiles.some((path) => isOwnFile(path, REAL_REDIS_FILE));
+}
+
+export function removeLines({ setupFiles }: RunnerProject): void {
+  const others = setupFiles.filter((path) => !isOwnFile(path, LINE_FILE));
+  setupFiles.splice(0, Infinity, ...others);
+}
+
 /**
  * Takes an inherited line from a project that wants a real Redis. Throws if the root has a line,
  * and the project has neither. `lineFor` returns the text that would give it this setup file.
@@ -39,10 +48,9 @@ export function settleProject(
   root: RunnerRoot,
   lineFor: (setupFile?: string) => string,
 ): void {
-  const { name, setupFiles } = project;
-  if (setupFiles.some((path) => isOwnFile(path, REAL_REDIS_FILE))) {
-    const others = setupFiles.filter((path) => !isOwnFile(path, LINE_FILE));
-    setupFiles.splice(0, Infinity, ...others);
+  const { name } = project;
+  if (wantsRealRedis(project)) {
+    removeLines(project);
   } else if (root.usesKit && !usesKit(project)) {
     throw new Error(
       `ZeroHop's line in the root configuration does not reach the project ${name}, whose tests ` +

@@ -1,5 +1,5 @@
 /** Reads a run's projects in Vitest's main process. */
-import { type Claim, claimOf, settleProject, usesKit } from "./runner-projects.ts";
+import { type Claim, claimOf, removeLines, settleProject, usesKit } from "./runner-projects.ts";
 
 type Project = {
   readonly name: string;
@@ -27,9 +27,9 @@ export function settleVitest(vitest: Vitest): Claim {
     const { browser, root: folder, setupFiles } = each.config;
     const name = each.name ? `"${each.name}"` : `in ${folder}`;
     const project = { name, setupFiles, hasGlobalHooks: hasGlobalHooks(each) };
-    // A browser cannot connect to Redis.
-    if (!browser?.enabled)
-      settleProject(project, root, (file) => `plugins: [zerohop(${file ? `"${file}"` : "…"})]`);
+    // A browser can neither load the kit nor connect to Redis.
+    if (browser?.enabled) removeLines(project);
+    else settleProject(project, root, (file) => `plugins: [zerohop(${file ? `"${file}"` : "…"})]`);
     return project;
   });
   return claimOf(projects, root);
