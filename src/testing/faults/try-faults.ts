@@ -1,7 +1,10 @@
 /** `tryFaults()`: runs a test's body once for each request and each reply that could get lost. */
 
 import { warnApplication } from "../../env/log.ts";
-import { takeUnhandledRejections } from "../system/unhandled-rejections.ts";
+import {
+  hasOwnRejectionListener,
+  takeUnhandledRejections,
+} from "../system/unhandled-rejections.ts";
 import type { FaultRun, SentCommand, TriedFaults, TryFaultsOptions } from "../types.ts";
 import { TIMEOUT_MS } from "./idle.ts";
 import { addRecording } from "./orders.ts";
@@ -105,6 +108,10 @@ async function tryOne(
   let unawaited: Failure | null = null;
   using _ = takeUnhandledRejections((cause) => {
     if (hit === null || trial.isOver) return false;
+    if (hasOwnRejectionListener()) {
+      warnApplication(`A call that nobody awaits fails if ${showFault(run, hit)}`);
+      return false;
+    }
     unawaited ??= { cause, hangs: false, isUnawaited: true };
     return true;
   });

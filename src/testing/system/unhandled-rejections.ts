@@ -17,6 +17,11 @@ function hook(): void {
   isHooked = true;
 }
 
+/** One listener is the runner's. Vitest, too, leaves rejections to any other. */
+export function hasOwnRejectionListener(): boolean {
+  return process.listenerCount("unhandledRejection") > 1;
+}
+
 /** Lasts until the result is disposed of. */
 export function takeUnhandledRejections(taker: Taker): Disposable {
   if (!isHooked) hook();
