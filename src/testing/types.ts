@@ -225,7 +225,10 @@ export type ResultsOf<All extends Actors> = {
 export interface TryRacesOptions {
   /** Runs before each race, after the data is restored. Reset other state here. */
   readonly beforeEach?: (() => unknown) | undefined;
-  /** The time for drawn runs; by default up to 3,000, or 500 if no actor pauses. */
+  /**
+   * The time for drawn runs. The default is 3,000, or 500 if no actor pauses. It shrinks to fit the
+   * test's timeout, and grows on a busy machine.
+   */
   readonly drawMs?: number | undefined;
   /** Of the drawn runs; random by default. */
   readonly seed?: number | undefined;

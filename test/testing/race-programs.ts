@@ -400,10 +400,66 @@ const HAND_OVERS: Record<string, Program> = {
   },
 };
 
+/** Looks for a token, asks for a new one, and takes the lock only to store it. */
+const refreshToken: Act = async (redis, { isFixed, pause, state }, name) => {
+  if ((await redis.get("token")) !== null) return;
+  await pause(0.2);
+  if (!(await lock(redis, name))) return;
+  if (!isFixed || (await redis.get("token")) === null) {
+    await pause();
+    await redis.set("token", ++state.done);
+  }
+  await redis.del("lock");
+};
+
+/** Each of two jobs has a short critical section, and names its lock in its own way. */
+function shortDeposit(before: number, key: string): Act {
+  return async (redis, scene, name) => {
+    await redis.get("session");
+    if (before > 0) await scene.pause(before);
+    const own = scene.isFixed ? "lock" : key;
+    if (!(await redis.set(own, name, "NX"))) return;
+    await deposit({ ...scene, pause: () => scene.pause(0.2) });
+    await redis.del(own);
+  };
+}
+
+/** Writes two rows, and afterwards sends a mail. */
+const transfer: Act = async (redis, { pause, state }, name) => {
+  if (!(await lock(redis, name))) return;
+  await pause(0.7);
+  state.row++;
+  await pause(0.2);
+  state.done++;
+  await redis.del("lock");
+  await pause();
+};
+
+const audit: Act = async (redis, { isFixed, state }, name) => {
+  if (!(await (isFixed ? lock(redis, name) : redis.ping()))) return false;
+  return state.row !== state.done;
+};
+
+/** Each needs a start within a small part of the other actor's time. */
+const WINDOWS: Record<string, Program> = {
+  "a look just before the lock": { pauseMs: 15, actors: twice(refreshToken), isRight: isDoneOnce },
+  "two names for one lock": {
+    pauseMs: 20,
+    actors: [shortDeposit(1, "lock:7"), shortDeposit(0, "lock:07")],
+    isRight: hasAllDeposits,
+  },
+  "a read between two writes": {
+    pauseMs: 20,
+    actors: [transfer, audit],
+    isRight: (_redis, _state, [, isTorn]) => !isTorn,
+  },
+};
+
 export const PROGRAMS: Readonly<Record<string, Program>> = {
   ...LOCKS,
   ...CACHES,
   ...IDEMPOTENCY,
   ...COUNTS,
   ...HAND_OVERS,
+  ...WINDOWS,
 };

@@ -91,6 +91,50 @@ test("Vitest", async () => {
   assert.match(output, /FAIL .* > slow/);
 });
 
+/** A call takes 3 s if it can, so two would outlast the test. */
+const TWO_CALLS = `${LOADS}
+test("two calls", async () => {
+  const actors = [() => a.get("k").then(() => sleep(5))];
+  const runs = [];
+  for (const _ of [1, 2]) runs.push((await server.tryRaces(actors, () => {})).drawnRuns);
+  assert.ok(Math.min(...runs) > 0);
+}, 5600);
+afterAll(() => [a, b].map((redis) => redis.disconnect()));`;
+
+test("a second call of tryRaces fits into what is left of the test's timeout", async () => {
+  const setupFiles = ["zerohop/register"];
+  project.write({
+    "two/a.test.js": TWO_CALLS,
+    "two.config.mjs": `export default ${JSON.stringify({ test: { globals: true, setupFiles } })};`,
+  });
+  const config = JSON.stringify({ transform: {}, cacheDirectory: "cache", setupFiles });
+  for (const words of [
+    [`${MODULES}/jest/bin/jest.js`, "-i", `--config=${config}`, "/two/a"],
+    [`${MODULES}/vitest/vitest.mjs`, "run", "--config=two.config.mjs", "two/a"],
+  ]) {
+    const { code, output } = await project.attempt(words);
+    // A busy machine may not fit the fewest runs into that time.
+    if (code !== 0) assert.match(output, /needs more than \d+ drawn runs/);
+  }
+});
+
+test("a suite's own listener gets the rejection of a call that nobody awaits", async () => {
+  project.write({
+    "listener/a.test.js": `${LOADS}
+      test("logs", async () => {
+        const logged = [];
+        process.on("unhandledRejection", (error) => logged.push(error));
+        const client = new Redis({ retryStrategy: () => 0, maxRetriesPerRequest: 0 }).on("error", () => {});
+        await server.tryFaults(() => void client.incr("n"), { timeoutMs: 60_000 });
+        assert.equal(logged.length, 2);
+      }, 60_000);`,
+    "listener.config.mjs": `export default { test: { globals: true, setupFiles: ["zerohop/register"] } };`,
+  });
+  const words = ["run", "--config=listener.config.mjs", "listener/a"];
+  const output = await project.run([`${MODULES}/vitest/vitest.mjs`, ...words]);
+  assert.match(output, /nobody awaits fails if the reply to INCR n is lost/);
+});
+
 test("node:test", async () => {
   const fake = `const [t] = given;
   t.mock.timers.enable({ apis: ["Date"], now: Date.now() });

@@ -87,6 +87,14 @@ test("says what it has covered", async (t) => {
   assert.ok((await covered({ drawMs: undefined })).drawnRuns > 0);
 });
 
+test("makes its drawn runs on a machine that hardly serves it", async (t) => {
+  const { a, server } = await start(t);
+  // The thread neither computes nor runs its timers.
+  const stall = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60);
+  const { drawnRuns } = await server.tryRaces([() => a.incr("n")], stall, { timeoutMs: 60_000 });
+  assert.ok(drawnRuns > 10, `${drawnRuns} runs`);
+});
+
 test("finds a race of actors that share a client", async (t) => {
   const { a, server, store } = await start(t);
   const other = await createClient(server).connect();
@@ -178,7 +186,7 @@ test("lets pauses overlap, as those behind a broken lock", async (t) => {
   const run = (only?: string) =>
     server.tryRaces([a, b].map(deposit), () => balance === 2, { ...options, only });
   const { message } = await run().catch((error) => error);
-  const [, only] = /only: "(drawn \d+:\d+|.* overlap)"/.exec(message) ?? assert.fail(message);
+  const [, only] = /only: "(drawn [\d:]+|.* overlap)"/.exec(message) ?? assert.fail(message);
   await assert.rejects(run(only), /The check fails/);
 });
 

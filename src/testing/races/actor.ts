@@ -1,6 +1,6 @@
 /** An actor within one run. */
 import { realTime } from "../../env/real-time.ts";
-import type { Pauses } from "./pauses.ts";
+import type { Pause, Pauses } from "./pauses.ts";
 
 export class Actor {
   readonly name: string;
@@ -10,10 +10,16 @@ export class Actor {
   /** Its requests that are held or blocked. */
   waiting = 0;
   /** `isOverdue`: the race has gone on without the actor. */
-  pause: { readonly beganMs: number; isOverdue: boolean } | null = null;
+  pause: (Pause & { readonly beganMs: number; isOverdue: boolean }) | null = null;
+  /** The kind of its last reply, or its name before the first. */
+  prompt: string;
+  /** How many pauses have followed each prompt. */
+  readonly #pauses = new Map<string, number>();
+  #pausedMs = 0;
 
   constructor(name: string, connections: ReadonlySet<string> = new Set()) {
     this.name = name;
+    this.prompt = name;
     this.connections = new Set(connections);
   }
 
@@ -27,11 +33,21 @@ export class Actor {
    */
   followPause(pauses: Pauses, followsStep: boolean): void {
     if (this.phase === "running" && this.waiting === 0) {
-      this.pause ??= { beganMs: realTime.nowMs(), isOverdue: false };
+      this.pause ??= { ...this.#nextPause(), beganMs: realTime.nowMs(), isOverdue: false };
       return;
     }
-    if (this.pause !== null && !followsStep) pauses.measure(realTime.nowMs() - this.pause.beganMs);
+    if (this.pause !== null && !followsStep) {
+      const ms = realTime.nowMs() - this.pause.beganMs;
+      pauses.measure(this.pause, ms);
+      this.#pausedMs += ms;
+    }
     this.pause = null;
+  }
+
+  #nextPause(): Pause {
+    const count = (this.#pauses.get(this.prompt) ?? 0) + 1;
+    this.#pauses.set(this.prompt, count);
+    return { actor: this.name, place: `${this.prompt} ${count}`, beforeMs: this.#pausedMs };
   }
 }
 

@@ -13,19 +13,19 @@ import type { HeldOutput, RanBatch } from "../faults/client-tap.ts";
 import type { Trial } from "../faults/trial.ts";
 import type { Actor } from "./actor.ts";
 import type { Connection, Sender } from "./connection.ts";
+import { type Kind, type Style, styleOf } from "./drawn-style.ts";
 import { timeToLive } from "./expiries.ts";
-import { replyKind } from "./pauses.ts";
+import { replyKind, type Scale } from "./pauses.ts";
 import { type Plan, Race } from "./race.ts";
 import { showHeld, showOutput } from "./story.ts";
 
-/** `pauseMs` is the scale of the delays, and 0 for actors without pauses. */
-export type Draw = { readonly seed: number; readonly pauseMs: number; readonly expiries: number };
+export type Draw = Scale & { readonly seed: number; readonly expiries: number };
 
 /** Something that is held. */
 type Held = {
   /** The same for the same thing in a repeat. */
   readonly name: string;
-  readonly kind: "start" | "request" | "reply" | "message";
+  readonly kind: Kind;
   readonly isPoll?: boolean;
   /** In the first run, an actor has paused after it. */
   readonly beginsPause?: boolean;
@@ -34,47 +34,18 @@ type Held = {
 type Since = { readonly step: number; readonly waitedMs: number };
 type Ticket = Since & { readonly priority: number; readonly random: Random };
 
-/** What a run draws once. */
-type Style = {
-  /** Scales the priority of letting time pass. */
-  readonly patience: number;
-  /** The chance of each other held thing to pass in the same step. */
-  readonly company: number;
-  /** Whatever begins a pause comes last, and all of it in one step. */
-  readonly alignsPauses: boolean;
-  /** Has less priority than the rest. */
-  readonly slow: Held["kind"] | null;
-  /** Unless they are "free", one actor starts, and each other after a drawn count or time. */
-  readonly starts: "free" | "by steps" | "by time";
-  /** The chance of an expiry before a request. */
-  readonly expiry: number;
-};
-
-export const DRAW: RegExp = /^drawn (\d+):(\d+)$/;
+/** The seed, and the numbers of the scale. */
+export const DRAW: RegExp = /^drawn (\d+(?::\d+)+)$/;
 
 /** What has been passed over so often goes next, or a client that polls could starve it. */
 const PASSED_MAX = 40;
 /** A run lets at most this many pauses pass while it holds something. */
 const PAUSES_MAX = 5;
+/** An actor that seems to have no pause counts with this share of one. */
+const SPAN_LEAST = 0.1;
 /** Waiting has less priority while every actor seems to wait for the server. */
 const IDLE_WEIGHT = 0.15;
 const SLOW_WEIGHT = 0.1;
-
-/** Without pauses, the search has covered the requests, so replies and messages matter most. */
-function drawStyle(random: Random, hasPauses: boolean): Style {
-  const slow = random.pick([null, "message", "reply", hasPauses ? "request" : "reply"] as const);
-  // A late start would come after the slow replies.
-  const staggers = slow !== "reply" && random.chance(0.5);
-  const starts = hasPauses && random.chance(0.4) ? "by time" : staggers ? "by steps" : "free";
-  return {
-    slow,
-    starts,
-    patience: starts === "by time" ? 0 : random.pick([0, 0, 0.4, 1]),
-    company: random.pick(hasPauses ? [0, 0, 0, 0.5, 1] : [0, 0, 0, 0, 0.5]),
-    alignsPauses: starts !== "by time" && random.chance(0.6),
-    expiry: random.pick([0.2, 0.5]),
-  };
-}
 
 export class DrawnRace extends Race {
   readonly #draw: Draw;
@@ -94,23 +65,29 @@ export class DrawnRace extends Race {
     super(trial, plan);
     this.#draw = draw;
     this.#expiriesLeft = draw.expiries;
-    const random = this.#random("style");
-    this.#style = drawStyle(random, draw.pauseMs > 0);
+    const spansMs = this.actors.map((_, at) =>
+      Math.min(
+        PAUSES_MAX * draw.pauseMs,
+        Math.max(SPAN_LEAST * draw.pauseMs, draw.spansMs[at] ?? 0),
+      ),
+    );
+    this.#style = styleOf(draw.seed, spansMs);
     // A drawn run also has a step for each reply.
     const others = 1 - 1 / this.actors.length;
     const steps = 2 * plan.steps * others;
-    const spanMs = draw.pauseMs * Math.min(PAUSES_MAX, Math.max(1, plan.waits * others));
-    const leader = random.pick(this.actors);
-    this.#turns = this.actors.map((actor) => {
-      const [share, { starts }] = [random.float(), this.#style];
-      if (actor === leader || starts === "free") return { actor, step: 0, ms: 0 };
+    const { lateness, starts } = this.#style;
+    const spanMs = spansMs[lateness.indexOf(null)]!;
+    this.#turns = this.actors.map((actor, at) => {
+      const share = lateness[at] ?? null;
+      if (share === null || starts === "free") return { actor, step: 0, ms: 0 };
       if (starts === "by time") return { actor, step: 1, ms: share * spanMs };
       return { actor, step: 1 + share * steps, ms: 0 };
     });
   }
 
   get only(): string {
-    return `drawn ${this.#draw.seed}:${this.#draw.pauseMs}`;
+    const { pauseMs, seed, spansMs } = this.#draw;
+    return `drawn ${[seed, pauseMs, ...spansMs].join(":")}`;
   }
 
   #random(name: string): Random {

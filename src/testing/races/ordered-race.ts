@@ -88,7 +88,6 @@ export class OrderedRace extends Race {
       ...this.plan,
       connections,
       steps: this.now,
-      waits: this.choices.filter(({ followsWait }) => followsWait).length,
       keys: this.expiries.keys,
       beforePauses: this.#beforePauses,
     };
@@ -138,7 +137,10 @@ export class OrderedRace extends Race {
     const { pauses } = this.plan;
     const fresh = this.#fresh;
     this.#fresh = null;
-    if (fresh?.ran) this.expiries.note(fresh.ran[0], fresh.ran[1].commands);
+    if (fresh?.ran) {
+      this.expiries.note(fresh.ran[0], fresh.ran[1].commands);
+      for (const actor of fresh.prompted) actor.prompt = replyKind(fresh.ran[1]);
+    }
     const arrivals = this.followQueues();
     const waiting = this.connections.flatMap((connection) => connection.waiting);
     for (const actor of this.actors)
@@ -146,7 +148,10 @@ export class OrderedRace extends Race {
     for (const [connection, count] of arrivals) {
       // The timeout of a blocked command is a pause too.
       const blockedMs = connection.queue?.blockedMs ?? 0;
-      if (blockedMs < pauses.holdMs) pauses.measure(blockedMs);
+      if (blockedMs > 0 && blockedMs < pauses.holdMs) {
+        const actor = connection.waiting[0]?.name ?? "";
+        pauses.measure({ actor, place: "blocked", beforeMs: 0 }, blockedMs);
+      }
       for (let left = count; left > 0; left--) {
         const possible = possibleSenders(this.actors, fresh?.prompted ?? [], connection.id);
         const [sender = null] = possible;
@@ -157,8 +162,8 @@ export class OrderedRace extends Race {
       }
     }
     for (const actor of this.actors) actor.followPause(pauses, fresh !== null);
-    for (const { name, pause } of fresh?.prompted ?? [])
-      if (pause !== null) this.#beforePauses.add(fresh!.ran ? replyKind(fresh!.ran[1]) : name);
+    for (const { pause, prompt } of fresh?.prompted ?? [])
+      if (pause !== null) this.#beforePauses.add(prompt);
   }
 
   /** The steps that can come next. The first interrupts no actor. */

@@ -13,12 +13,26 @@ export function replyKind({ commands, output }: RanBatch): string {
   return JSON.stringify([nameOf(last), last.keys, output[0]?.[0], output[0]?.[1]]);
 }
 
+/** The usual lengths of the longest pause, and of all pauses of each actor; 0 without any. */
+export type Scale = { readonly pauseMs: number; readonly spansMs: readonly number[] };
+
+/** `place` tells the pauses of one actor apart. `beforeMs` is the length of its earlier ones. */
+export type Pause = { readonly actor: string; readonly place: string; readonly beforeMs: number };
+
+type Samples = { readonly actor: string; readonly lengths: number[]; readonly totals: number[] };
+
+/** Unlike the longest, the median of each place survives a stall of the machine. */
+function longestMedian(places: readonly number[][]): number {
+  const medians = places.map((all) => all.toSorted((a, b) => a - b)[(all.length - 1) >> 1]!);
+  return medians.reduce((most, ms) => Math.max(most, ms), 0);
+}
+
 export class Pauses {
   /** How long one run may hold requests and replies while it waits, in all. */
   readonly holdMs: number;
-  /** 0 while no actor has paused. */
-  longestMs = 0;
-  #leastMs: number;
+  readonly #leastMs: number;
+  #longestMs = 0;
+  readonly #samples = new Map<string, Samples>();
 
   constructor(leastMs: number) {
     this.#leastMs = leastMs;
@@ -27,16 +41,31 @@ export class Pauses {
 
   /** How long a race waits for a pause to end. */
   get limitMs(): number {
-    return Math.min(this.holdMs, Math.max(this.#leastMs, MARGIN * this.longestMs));
+    return Math.min(this.holdMs, Math.max(this.#leastMs, MARGIN * this.#longestMs));
+  }
+
+  scaleOf(actors: readonly string[]): Scale {
+    const all = [...this.#samples.values()];
+    const spanOf = (name: string): number =>
+      longestMedian(all.filter(({ actor }) => actor === name).map(({ totals }) => totals));
+    return {
+      pauseMs: longestMedian(all.map(({ lengths }) => lengths)),
+      spansMs: actors.map(spanOf),
+    };
   }
 
   /** Keeps the limit, but forgets the pauses so far: a client that connects looks like one. */
   endWarmUp(): void {
-    this.#leastMs = this.limitMs;
-    this.longestMs = 0;
+    this.#samples.clear();
   }
 
-  measure(ms: number): void {
-    this.longestMs = Math.min(this.holdMs, Math.max(this.longestMs, Math.ceil(ms)));
+  measure({ actor, beforeMs, place }: Pause, ms: number): void {
+    const length = Math.min(this.holdMs, Math.ceil(ms));
+    this.#longestMs = Math.max(this.#longestMs, length);
+    const key = `${actor} ${place}`;
+    const samples = this.#samples.get(key) ?? { actor, lengths: [], totals: [] };
+    this.#samples.set(key, samples);
+    samples.lengths.push(length);
+    samples.totals.push(Math.ceil(beforeMs + length));
   }
 }

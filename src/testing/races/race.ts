@@ -17,8 +17,6 @@ export type Plan = {
   readonly pauses: Pauses;
   readonly keys: readonly UsedKey[];
   readonly steps: number;
-  /** The steps that have had to wait for an actor. */
-  readonly waits: number;
   /** Those of each actor. */
   readonly connections: readonly ReadonlySet<string>[];
   /** The actors that pause as they start, and the kinds of reply after which one does. */

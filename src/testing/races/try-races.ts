@@ -7,15 +7,17 @@
 import { Random } from "../../base/random.ts";
 import { randomHex } from "../../env/entropy.ts";
 import { warnApplication } from "../../env/log.ts";
-import { realTime } from "../../env/real-time.ts";
 import { checkMs, TIMEOUT_MS } from "../faults/idle.ts";
 import { checkFields, checkPattern } from "../faults/selector.ts";
 import { checkCount, failureOf, type Subject, Trial, verdictOf } from "../faults/trial.ts";
+import { watchTestTimeout } from "../system/running-test.ts";
+import { ServedTime } from "../system/served-time.ts";
 import type { Actors, TriedRaces, TryRacesOptions } from "../types.ts";
+import { defaultVerdict, hasRoom } from "./draw-budget.ts";
 import { DRAW, DrawnRace } from "./drawn-race.ts";
 import { type Choice, ORDER, OrderedRace } from "./ordered-race.ts";
 import { Overlaps } from "./overlaps.ts";
-import { Pauses } from "./pauses.ts";
+import { Pauses, type Scale } from "./pauses.ts";
 import type { Plan, Race } from "./race.ts";
 
 type Check = (results: never) => unknown;
@@ -41,9 +43,6 @@ const OPTIONS = [
 const INTERRUPTIONS_MAX = 2;
 const RUNS_MAX = 200;
 const WAIT_MS = 100;
-const DRAW_MS = { withPauses: 3000, without: 500 };
-/** Jest and Vitest give a test 5 s. */
-const CALL_MS = 4500;
 /** Real time differs from run to run, so `only` tries a drawn run several times. */
 const DRAWN_REPEATS = 5;
 const STEPS_SHOWN = 100;
@@ -125,50 +124,47 @@ async function search(all: Runs, overlaps: Overlaps): Promise<Omit<TriedRaces, "
   };
 }
 
-function runDrawn(
-  { options, plan, run, trial }: Runs,
-  seed: number,
-  pauseMs: number,
-): Promise<void> {
+function runDrawn({ options, plan, run, trial }: Runs, seed: number, scale: Scale): Promise<void> {
   const expiries = options.maxInterruptions ?? INTERRUPTIONS_MAX;
-  return run(new DrawnRace(trial, plan, { seed, pauseMs, expiries }));
+  return run(new DrawnRace(trial, plan, { ...scale, seed, expiries }));
 }
 
-/** Gives up at most half of the time, and only if the call then fits a runner's timeout. */
-function defaultDrawMs(pauseMs: number, spentMs: number): number {
-  const fullMs = pauseMs > 0 ? DRAW_MS.withPauses : DRAW_MS.without;
-  const leftMs = CALL_MS - spentMs;
-  return leftMs < fullMs / 2 ? fullMs : Math.min(fullMs, leftMs);
-}
-
-/** Returns the number of runs. It begins none that is likely to end after its time. */
-async function draw(runs: Runs, overlaps: string[][], spentMs: number): Promise<number> {
-  const pauseMs = runs.plan.pauses.longestMs;
-  const { drawMs = defaultDrawMs(pauseMs, spentMs), seed = Number.parseInt(randomHex(4), 16) } =
-    runs.options;
-  const seeds = new Random(seed);
-  const endMs = realTime.nowMs() + drawMs;
-  let count = 0;
-  for (let longestMs = 0; realTime.nowMs() + longestMs < endMs; count++) {
-    const beganMs = realTime.nowMs();
-    // Every other run is one of the search's, in which the pauses now overlap.
+/** `leftMs` is the time until the test's timeout. Returns the number of runs. */
+async function draw(runs: Runs, overlaps: string[][], leftMs: number): Promise<number> {
+  const scale = runs.plan.pauses.scaleOf(runs.plan.actors.map(([name]) => name));
+  const { drawMs, seed = Number.parseInt(randomHex(4), 16) } = runs.options;
+  const random = new Random(seed);
+  let nextSeed = random.u32();
+  let hasWarned = false;
+  using time = new ServedTime();
+  for (let count = 0; ; count++) {
+    const progress = { runs: count, realMs: time.realMs, servedMs: time.ms };
+    if (drawMs !== undefined && !hasRoom(progress, drawMs)) return count;
+    const verdict =
+      drawMs === undefined ? defaultVerdict(progress, scale.pauseMs > 0, leftMs) : "more";
+    if (verdict === "enough") return count;
+    if (verdict === "overtime" && !hasWarned) {
+      hasWarned = true;
+      warnApplication(
+        `tryRaces() needs more than ${count} drawn runs: raise the test's timeout, or set drawMs`,
+      );
+    }
+    // Every third run is one of the search's, in which the pauses now overlap.
     const [order] =
-      count % 2 === 0 && overlaps.length > 0
-        ? overlaps.splice(seeds.below(overlaps.length), 1)
+      count % 3 === 0 && overlaps.length > 0
+        ? overlaps.splice(random.below(overlaps.length), 1)
         : [];
     await (order === undefined
-      ? runDrawn(runs, seeds.u32(), pauseMs)
+      ? runDrawn(runs, nextSeed++, scale)
       : runs.run(new OrderedRace(runs.trial, runs.plan, order)));
-    longestMs = Math.max(longestMs, realTime.nowMs() - beganMs);
   }
-  return count;
 }
 
 async function repeat(runs: Runs, only: string): Promise<TriedRaces> {
-  const [, seed, pauseMs] = DRAW.exec(only) ?? [];
+  const [seed, pauseMs = 0, ...spansMs] = DRAW.exec(only)?.[1]?.split(":").map(Number) ?? [];
   if (seed !== undefined) {
     for (let count = 0; count < DRAWN_REPEATS; count++)
-      await runDrawn(runs, Number(seed), Number(pauseMs));
+      await runDrawn(runs, seed, { pauseMs, spansMs });
     return { runs: 0, drawnRuns: DRAWN_REPEATS, interruptions: -1, leftOut: 0 };
   }
   const race = new OrderedRace(runs.trial, runs.plan, only.split(" "));
@@ -224,7 +220,6 @@ function planOf(actors: Actors, options: TryRacesOptions): Plan {
     pauses: new Pauses(waitMs),
     keys: [],
     steps: 0,
-    waits: 0,
     connections: [],
     beforePauses: new Set(),
   };
@@ -248,8 +243,8 @@ export async function tryRaces(
       : sandbox.Object.fromEntries(first.actors.map(([name], at) => [name, results[at]]));
   const checkAll = (results: unknown[]): unknown => check(shaped(results) as never);
   const run = (race: Race): Promise<void> => runRace(trial, race, checkAll, options.beforeEach);
+  const timeLeft = watchTestTimeout(sandbox);
   return await trial.conduct(async () => {
-    const beganMs = realTime.nowMs();
     // The first run also connects clients and loads scripts, so its steps are untypical.
     const warmUp = new OrderedRace(trial, first, []);
     await run(warmUp);
@@ -258,9 +253,6 @@ export async function tryRaces(
     if (options.only !== undefined) return await repeat(runs, options.only);
     const overlaps = new Overlaps();
     const searched = await search(runs, overlaps);
-    return {
-      ...searched,
-      drawnRuns: await draw(runs, overlaps.orders, realTime.nowMs() - beganMs),
-    };
+    return { ...searched, drawnRuns: await draw(runs, overlaps.orders, timeLeft()) };
   });
 }
