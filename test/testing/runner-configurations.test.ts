@@ -133,6 +133,7 @@ const JEST_ROWS: readonly Row[] = [
     name: "one project that opts out",
     config: jest("real", PRESET, OPT_OUT, SEED),
     writes: REAL,
+    isShort: true,
   },
   {
     name: "a root's hook that passes through",

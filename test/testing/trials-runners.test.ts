@@ -124,7 +124,8 @@ test("a suite's own listener gets the rejection of a call that nobody awaits", a
       test("logs", async () => {
         const logged = [];
         process.on("unhandledRejection", (error) => logged.push(error));
-        const client = new Redis({ retryStrategy: () => 0, maxRetriesPerRequest: 0 }).on("error", () => {});
+        const options = { retryStrategy: () => 0, maxRetriesPerRequest: 0 };
+        const client = new Redis(options).on("error", () => {});
         await server.tryFaults(() => void client.incr("n"), { timeoutMs: 60_000 });
         assert.equal(logged.length, 2);
       }, 60_000);`,

@@ -74,8 +74,8 @@ function timingOf(sandbox: Sandbox): Timing {
 
 /**
  * Returns a function that tells the time until the calling test's timeout, or Infinity. A runner's
- * start time may be too early, since it includes hooks and retries. If the test outlives the timeout
- * by that reckoning, the time counts from this call.
+ * start time may be too early, since it includes hooks and retries. If the test outlives the
+ * timeout by that reckoning, the time counts from this call.
  */
 export function watchTestTimeout(sandbox: Sandbox): () => number {
   const { startedAt, timeoutMs } = timingOf(sandbox);
