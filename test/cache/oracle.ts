@@ -157,7 +157,7 @@ export class Oracle {
     connection?.close();
   }
 
-  /** A value counts as served between the two rounds in which the node answers otherwise. */
+  /** A number counts as served between the two rounds in which the node answers otherwise. */
   #saw(port: number, key: string, value: Value | undefined): void {
     const seen = this.#seen.getOrInsert(port, new Map());
     if (seen === "frozen") return;
@@ -168,7 +168,8 @@ export class Oracle {
     seen.delete(key);
     if (value === undefined) return;
     this.#witnessed.add(`${key} ${value}`);
-    const fromMs = this.#lookedMs.get(port) ?? 0;
+    // A number is written once, but a key may go missing again.
+    const fromMs = value === null ? now() : (this.#lookedMs.get(port) ?? 0);
     seen.set(key, { value, span: this.#note(key, value, { fromMs, untilMs: Infinity }) });
   }
 
