@@ -121,6 +121,8 @@ export class Connection {
   heardMs: number = this.openedMs;
   /** As the server's HELLO has told it. */
   clientId = "";
+  /** As whom it has logged in. */
+  user = "default";
   /** For subscribers: the push that confirms a request with one channel is its reply. */
   takesPushAsReply = false;
   /** Resolves when either side has ended the connection. */

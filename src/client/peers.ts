@@ -191,6 +191,7 @@ export class Peers {
       this.#assertOpen();
       const login = username ? [username, password ?? ""] : password ? [password] : null;
       if (login !== null) checkLogin(await ask(["AUTH", ...login]));
+      if (username) connection.user = username;
       if (db) checked(await ask(["SELECT", db]));
       const greeted = Promise.all(this.#greeting.map(ask));
       const [[hello]] = await Promise.all([greeted, this.verify?.(address, ask)]);

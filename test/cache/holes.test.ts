@@ -17,7 +17,7 @@ import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { realTime } from "../../src/env/real-time.ts";
 import { eventually } from "../client/load.ts";
 import { needs } from "../support/environment.ts";
-import { startReference, startValkey } from "../support/servers.ts";
+import { startReference, startValkey, startZeroHop } from "../support/servers.ts";
 
 const MAX_STALE_MS = 150;
 /** In a cluster of three, both are on the first primary, in different slots. */
@@ -283,7 +283,7 @@ for (const [name, write] of Object.entries(OWN_WRITES))
 const notesNoEnd: Plant = (t) => {
   const { writeEnds } = ReadCache.prototype;
   t.mock.method(ReadCache.prototype, "writeEnds", function (this: ReadCache, keys: never) {
-    if (keys === null) writeEnds.call(this, keys, false);
+    if (keys === null) writeEnds.call(this, keys);
   });
 };
 
@@ -297,6 +297,24 @@ hole("the client's write on another connection", notesNoEnd, async (t) => {
   const length = reader.llen("to");
   proxy.release();
   return (await length) === 0;
+});
+
+hole("the client's write that a read on another owner has passed", notesNoEnd, async (t) => {
+  const owners = { "shard-owners": 2, "shard-owners-cross-slot": "yes", "warm-up": "no" };
+  const [port] = (await stopped(t, () => startZeroHop(owners))).ownerPorts as [number];
+  const proxy = await slowPushes(t, port);
+  const addressMap = { [`127.0.0.1:${port}`]: `127.0.0.1:${proxy.port}` };
+  const clientSideCache = { maxStaleMs: 60_000 };
+  const { reader, writer } = await pair(t, port, { addressMap, clientSideCache });
+  const read = () => reader.mget(KEY, "{a}other");
+  await writer.callAny("CLIENT", "PAUSE", 60_000, "WRITE");
+  const written = reader.set("{a}other", "new");
+  assert.deepEqual(await read(), ["old", null]);
+  proxy.hold();
+  await Promise.all([writer.callAny("CLIENT", "UNPAUSE"), written]);
+  const values = read();
+  proxy.release();
+  return (await values)[1] === null;
 });
 
 hole("the client's script on another connection", notesNoWrite, async (t) => {

@@ -14,6 +14,7 @@ import {
 } from "../../src/entries/client.ts";
 import { startCluster, startServer } from "../../src/entries/testing.ts";
 import { Random, seedText, testSeed } from "../support/random.ts";
+import { startZeroHop } from "../support/servers.ts";
 import { eventually, figureOf } from "./load.ts";
 import { drawProgram, runProgram } from "./typed-programs.ts";
 
@@ -65,6 +66,9 @@ test("drawn programs get the same results with and without the cache", async (t)
 test("every cached command has a typed method, only reads, and begins with a key", async (t) => {
   const { client } = await setUp(t);
   const typed = new Set(Object.values(CODECS).map(({ command }) => command));
+  // Such a method has a new reading for each call, and so would never hit.
+  const withArgs = Object.values(CODECS).filter(({ needsArgs }) => needsArgs);
+  assert.ok(!withArgs.some(({ command }) => CACHED_READS.has(command)));
   for (const name of CACHED_READS.keys()) {
     const [info] = (await client.callAny("COMMAND", "INFO", name)) as string[][][];
     assert.ok(typed.has(name as string) && info![2]!.includes("readonly"), String(name));
@@ -242,6 +246,51 @@ for (const denied of ["client|tracking", "command"])
     assert.match((await warned)[0].message, /caches no reads of a server that refuses/);
     assert.equal(figureOf(server, "cmdstat_get:calls="), 3);
   });
+
+for (const prefixes of [undefined, ["k"]])
+  test(`the cache outlasts a busy server, with prefixes ${prefixes}`, async (t) => {
+    const server = await startZeroHop({ threads: 1, "busy-reply-threshold": 1, "warm-up": "no" });
+    t.after(() => server.end("SIGKILL"));
+    const url = `127.0.0.1:${server.port}`;
+    const client = await connect(t, url, { clientSideCache: { ...LONG, prefixes } });
+    const [runner, operator] = [await connect(t, url), await connect(t, url)];
+    await Promise.all([client, runner, operator].map((each) => each.ping()));
+    if (prefixes) await client.get("k0");
+    const killed = assert.rejects(runner.runScript("while true do end"), /killed/);
+    await eventually(async () => (await operator.get("k").catch(({ code }) => code)) === "BUSY");
+    await assert.rejects(client.get("k"), { code: "BUSY" });
+    await Promise.all([operator.callAny("SCRIPT", "KILL"), killed]);
+    for (let i = 0; i < 2; i++) assert.equal(await client.get("k"), null);
+    assert.equal(client.cacheStats().hits, 1);
+    await operator.set("k", "new");
+    await eventually(async () => (await client.get("k")) === "new");
+  });
+
+test("a refusal by the client itself is not shared with a later read", async (t) => {
+  const server = await startZeroHop({ "shard-owners": 2, "warm-up": "no" });
+  t.after(() => server.end("SIGKILL"));
+  const client = await connect(t, `127.0.0.1:${server.ownerPorts[0]}`, { clientSideCache: LONG });
+  await assert.rejects(client.sunion("a", "b"), { code: "CROSSSLOT" });
+  await client.callAny("CONFIG", "SET", "shard-owners-cross-slot", "yes");
+  assert.deepEqual(await client.sunion("a", "b"), []);
+});
+
+test("a getter of the login is read only for a new connection", async (t) => {
+  const { calls, server, store } = await setUp(t, false);
+  store.call("ACL", ..."SETUSER app on >pw ~* +@all".split(" "));
+  let isAvailable = true;
+  const client = await ClusterClient.connect(server.url, {
+    clientSideCache: { maxStaleMs: 50 },
+    username: "app",
+    get password() {
+      return isAvailable ? "pw" : assert.fail("the secret is not available");
+    },
+  });
+  t.after(() => client.close());
+  await client.set("k", "v");
+  isAvailable = false;
+  await eventually(async () => (await client.get("k")) === "v" && calls("exists") > 2);
+});
 
 test("a user with few rights gets hits, and is refused only once", async (t) => {
   const { server, store } = await setUp(t, false);

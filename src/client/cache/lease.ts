@@ -22,7 +22,7 @@ export type LeaseHost = {
   readonly renewalMs: number;
   /** Whether only the reads that `track` announces are tracked. */
   readonly optsIn: boolean;
-  checks(): NodeCheck[];
+  checks(user: string): NodeCheck[];
   /** Takes binary strings. Null stands for all that the lease has read. */
   invalidate(keys: readonly string[] | null, lease: Lease): void;
 };
@@ -41,20 +41,25 @@ export class Lease {
   #asked: Moment | "in flight" = "in flight";
   /** The digests of the last renewal. Null if a check has failed. */
   #digests: string | null = null;
+  /** Tracking has been asked for since the last refusal. */
+  #isOn = false;
 
   constructor(connection: Connection, host: LeaseHost, key: Word) {
     this.connection = connection;
     this.#host = host;
     connection.onPush = (bytes, start) => this.hear(valueOf(bytes, start, AS_BUFFERS));
     void connection.ended.then(() => host.invalidate(null, this));
-    this.#require(["CLIENT", "TRACKING", "ON", ...(host.optsIn ? ["OPTIN"] : [])]);
     // Later renewals compare with the answers from before the first read.
     this.renew(key, new Moment(), true);
   }
 
   /** Called just before a read is sent. */
   track(): void {
-    if (this.#host.optsIn && this.state !== "useless") this.#require(["CLIENT", "CACHING", "YES"]);
+    if (this.state === "useless") return;
+    const { optsIn } = this.#host;
+    if (!this.#isOn) this.#require(["CLIENT", "TRACKING", "ON", ...(optsIn ? ["OPTIN"] : [])]);
+    this.#isOn = true;
+    if (optsIn) this.#require(["CLIENT", "CACHING", "YES"]);
   }
 
   hear(push: unknown): void {
@@ -74,9 +79,11 @@ export class Lease {
   #require(words: Request): void {
     const judge = (reply: ServerReply): void => {
       const error = errorOf(reply);
-      if (error === null || this.state === "useless") return;
-      this.state = "useless";
+      if (error === null || !this.#isOn) return;
+      this.#isOn = false;
       this.#host.invalidate(null, this);
+      if (!DENIED.test(error)) return;
+      this.state = "useless";
       warnOnce(`zerohop/client caches no reads of a server that refuses CLIENT ${words[1]}`);
     };
     this.connection.request(words, this.#host.patienceMs).then(judge, () => {});
@@ -89,7 +96,7 @@ export class Lease {
   /** `key` is one that the node should serve. */
   renew(key: Word, now: Moment, isFirst = false): void {
     this.#asked = "in flight";
-    const checks = this.#host.checks();
+    const checks = this.#host.checks(this.connection.user);
     void this.#ask([["EXISTS", key], ...checks.map(({ question }) => question)]).then((replies) => {
       if (replies === null) return;
       const [read, ...answers] = replies;

@@ -58,8 +58,7 @@ export class ReadCache {
   #wideWriteEnd: Moment = new Moment();
 
   private constructor(router: Router, commands: CommandInfo, Lru: typeof LRUCache) {
-    const { clientSideCache, login } = router.settings;
-    const settings = (this.#settings = clientSideCache!);
+    const settings = (this.#settings = router.settings.clientSideCache!);
     this.#router = router;
     this.#commands = commands;
     const table = (this.#table = new KeyTable(Lru, settings.maxBytes));
@@ -67,7 +66,7 @@ export class ReadCache {
       patienceMs: router.settings.timeoutMs,
       renewalMs: settings.maxStaleMs / 2,
       optsIn: settings.prefixes !== null,
-      checks: () => checksFor(router.directory, login.current().username ?? "default"),
+      checks: (user) => checksFor(router.directory, user),
       invalidate: (keys, lease) => {
         if (keys === null) this.#counts.invalidations += table.dropAll(lease);
         else this.#dropKeys(keys);
@@ -190,14 +189,12 @@ export class ReadCache {
       },
     };
     const isWhole = how?.isWhole === true;
-    try {
-      return entry.start(how?.oversight, (oversight) =>
-        host.send([words], reading, { follower, isWhole, oversight }),
-      );
-    } catch (error) {
-      follower.ended();
-      throw error;
-    }
+    const request = entry.start(how?.oversight, (oversight) =>
+      host.send([words], reading, { follower, isWhole, oversight }),
+    );
+    // Keys of several slots may be refused before there is a call to follow.
+    if (names.length > 1) request.catch(() => (entry.request = null));
+    return request;
   }
 
   #leaseOf(connection: Connection, key: Word): Lease {
@@ -218,12 +215,12 @@ export class ReadCache {
     else this.#dropKeys(keys);
   }
 
-  /** A write that `isApart` runs on a connection of its own, where later reads may pass it. */
-  writeEnds(keys: readonly string[] | null, isApart: boolean): void {
+  /** A read may have passed the write: on another connection, or before its retry. */
+  writeEnds(keys: readonly string[] | null): void {
     if (keys === null) {
       this.#wideWrites--;
       this.#wideWriteEnd = new Moment();
-    } else if (isApart) this.#dropKeys(keys);
+    } else this.#dropKeys(keys);
   }
 
   readonly #clear = (): void => {

@@ -90,7 +90,7 @@ export type CallRouter = {
   readonly directory: { readonly isCluster: boolean };
   readonly cache: {
     writeBegins(keys: readonly string[] | null): void;
-    writeEnds(keys: readonly string[] | null, isApart: boolean): void;
+    writeEnds(keys: readonly string[] | null): void;
   } | null;
   peersOf(target: Target): Peers;
   laneOf(errand: Errand): Lane;
@@ -430,7 +430,7 @@ export class Call extends Waiting implements Waiter, Part {
 
   private finish(): void {
     if (this.isOver) return;
-    if (this.errand.mayWrite) this.router.cache?.writeEnds(this.keys, this.isApart);
+    if (this.errand.mayWrite) this.router.cache?.writeEnds(this.keys);
     this.errand.follower?.ended();
     this.router.ended();
     this.isOver = true;
