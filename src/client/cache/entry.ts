@@ -10,12 +10,16 @@ import type { Moment } from "./moment.ts";
 const SHORT_BYTES = 4096;
 const scratch: Buffer = Buffer.allocUnsafeSlow(SHORT_BYTES);
 
+export type Named = { readonly name: string };
+
 export class Entry {
   /** With `reading`, it tells the entries of one key apart. */
   readonly id: string;
   readonly reading: Reading;
   /** No later than its request was sent. */
   readonly sent: Moment;
+  /** The table's rows of its further keys. It ends with any of those. */
+  rows: readonly Named[] | null = null;
   /** That of the connection that has read it. */
   lease: Lease | null = null;
   /** "unknown" from the question on, and for good if the answer does not tell. */

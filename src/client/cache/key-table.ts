@@ -7,26 +7,23 @@ import type { Reading } from "../../api/reply-decoder.ts";
 import { latin1 } from "../../base/bytes.ts";
 import type { Word } from "../connection.ts";
 import type { Request } from "../peers.ts";
-import type { Entry } from "./entry.ts";
+import type { Entry, Named } from "./entry.ts";
 import type { Lease } from "./lease.ts";
 
-/** An entry, with the rows of its further keys. It ends with any of those. */
-type Filed = { readonly entry: Entry; readonly rows: readonly Row[] };
-
-type Row = {
-  readonly name: string;
+type Row = Named & {
   bytes: number;
   /** Most keys are read in one way. The other entries are in `more`, by `labelOf`. */
-  first: Filed | null;
-  more: Map<string, Filed> | null;
+  first: Entry | null;
+  more: Map<string, Entry> | null;
 };
 
 /** What V8 takes for a row and for an entry, beside their text, with room for tables to grow. */
 const ROW_BYTES = 300;
 const ENTRY_BYTES = 600;
+/** So much is counted for a result in advance, which saves most misses a second update. */
+const PREPAID_BYTES = 256;
 /** One row takes at most this share, so that it cannot displace all others. */
 const ROW_SHARE = 1 / 8;
-const NO_ROWS: readonly Row[] = [];
 
 /** A key as text. Keys that are no UTF-8 may share a name, and are then dropped together. */
 export function nameOf(key: Word): string {
@@ -58,14 +55,14 @@ function detached(text: string): string {
   return text.length < 13 ? text : ` ${text}`.slice(1);
 }
 
-function filedIn({ first, more }: Row, id: string, reading: Reading): Filed | undefined {
-  if (first?.entry.id === id && first.entry.reading === reading) return first;
+function entryIn({ first, more }: Row, id: string, reading: Reading): Entry | undefined {
+  if (first?.id === id && first.reading === reading) return first;
   return more?.get(labelOf(id, reading));
 }
 
-function bytesOf({ entry, rows }: Filed): number {
-  const ofRows = rows.reduce((sum, { name }) => sum + ROW_BYTES / 2 + 2 * name.length, 0);
-  return ENTRY_BYTES + 4 * entry.id.length + ofRows + entry.bytes;
+function bytesOf({ bytes, id, rows }: Entry): number {
+  const ofRows = rows?.reduce((sum, { name }) => sum + ROW_BYTES / 2 + 2 * name.length, 0) ?? 0;
+  return ENTRY_BYTES + 4 * id.length + ofRows + Math.max(bytes, PREPAID_BYTES);
 }
 
 function empty(row: Row): void {
@@ -90,26 +87,23 @@ export class KeyTable {
 
   find(name: string, id: string, reading: Reading): Entry | undefined {
     const row = this.#rows.get(name);
-    const filed = row && filedIn(row, id, reading);
-    if (filed === undefined) return undefined;
-    return filed.rows === NO_ROWS || filed.rows.every(this.#isLive) ? filed.entry : undefined;
+    const entry = row && entryIn(row, id, reading);
+    return entry?.rows?.every(this.#isLive) === false ? undefined : entry;
   }
 
-  readonly #isLive = (row: Row): boolean => this.#rows.get(row.name) === row;
+  readonly #isLive = (row: Named): boolean => this.#rows.get(row.name) === row;
 
   /** Replaces any entry of the same read. Returns what counts its result, once it has one. */
   add(names: readonly string[], entry: Entry): () => void {
-    const rows =
-      names.length === 1 ? NO_ROWS : names.slice(1).map((name) => this.#grow(this.#rowOf(name), 0));
-    const filed = { entry, rows };
+    if (names.length > 1) entry.rows = names.slice(1).map((key) => this.#grow(this.#rowOf(key), 0));
     const row = this.#rowOf(names[0]!);
-    const old = filedIn(row, entry.id, entry.reading);
-    if (row.first === null || row.first === old) row.first = filed;
-    else (row.more ??= new Map()).set(labelOf(entry.id, entry.reading), filed);
-    this.#grow(row, bytesOf(filed) - (old === undefined ? 0 : bytesOf(old)));
+    const old = entryIn(row, entry.id, entry.reading);
+    if (row.first === null || row.first === old) row.first = entry;
+    else (row.more ??= new Map()).set(labelOf(entry.id, entry.reading), entry);
+    this.#grow(row, bytesOf(entry) - (old === undefined ? 0 : bytesOf(old)));
     return () => {
-      if (entry.bytes > 0 && filedIn(row, entry.id, entry.reading) === filed)
-        this.#grow(row, entry.bytes);
+      if (entry.bytes > PREPAID_BYTES && entryIn(row, entry.id, entry.reading) === entry)
+        this.#grow(row, entry.bytes - PREPAID_BYTES);
     };
   }
 
@@ -131,7 +125,7 @@ export class KeyTable {
 
   /** Drops the rows in which this lease has an entry, or all. Returns their number. */
   dropAll(lease?: Lease): number {
-    const isIts = (filed: Filed | null): boolean => filed?.entry.lease === lease;
+    const isIts = (entry: Entry | null): boolean => entry?.lease === lease;
     const rows = [...this.#rows.values()].filter(
       ({ first, more }) => lease === undefined || isIts(first) || more?.values().some(isIts),
     );
