@@ -97,8 +97,8 @@ export class ReadCache {
     if (!CACHED_READS.has(words[0]!) || key === undefined || host.isWatching(words)) return null;
     if (this.#wideWrites > 0) return null;
     const id = idOf(words);
-    const now = new Moment();
     const old = this.#table.find(typeof key === "string" ? key : nameOf(key), id, reading);
+    const now = old === undefined ? Moment.ofTurn() : new Moment();
     if (!old?.hasResult || !this.isRouted(old, key) || !this.isFresh(old, now))
       return this.#miss(host, words, new Entry(id, reading, now), how, old);
     this.#counts.hits++;
