@@ -19,7 +19,7 @@ type Row = Named & {
 
 /** What V8 takes for a row and for an entry, beside their text, with room for tables to grow. */
 const ROW_BYTES = 300;
-const ENTRY_BYTES = 600;
+const ENTRY_BYTES = 480;
 /** So much is counted for a result in advance, which saves most misses a second update. */
 const PREPAID_BYTES = 256;
 /** One row takes at most this share, so that it cannot displace all others. */
