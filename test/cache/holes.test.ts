@@ -366,6 +366,10 @@ const CHANGES: Record<string, (writer: ClusterClient, otherPort: number) => Prom
     await writer.copy(STEADY, STEADY, { DB: 1 });
     await writer.swapdb(0, 1);
   },
+  async "SWAPDB, whose count is reset at once"(writer) {
+    await writer.copy(STEADY, STEADY, { DB: 1 });
+    await Promise.all([writer.swapdb(0, 1), writer.callAny("CONFIG", "RESETSTAT")]);
+  },
   async "a full tracking table"(writer) {
     await writer.callAny("CONFIG", "SET", "tracking-table-max-keys", 1);
     await eventually(async () => /total_keys:[01]\r/.test(String(await writer.callAny("INFO"))));

@@ -49,10 +49,10 @@ const SCOPES: NodeCheck = {
   digest: (answer) => JSON.stringify(itemsOf(answer).map(fieldsOf), ["prefix", "address"]),
 };
 
-/** Not every server sends an invalidation for SWAPDB. */
+/** Not every server sends an invalidation for SWAPDB. A reset of its count leaves a line too. */
 const SWAPS: NodeCheck = {
   question: ["INFO", "commandstats"],
-  digest: (answer) => /^cmdstat_swapdb:calls=\d+/m.exec(stringOf(answer))?.[0] ?? "",
+  digest: (answer) => String(stringOf(answer).match(/^cmdstat_(?:swapdb|config\|resetstat):.*/gm)),
 };
 
 export function checksFor(directory: Directory, user: string): NodeCheck[] {
