@@ -11,6 +11,7 @@ import { show } from "../tool/cli/format.ts";
 import { type Context, type Job, runJob, Stopped } from "../tool/cluster/job.ts";
 import { VERBS } from "../tool/cluster/verbs/all.ts";
 import { Flags } from "../tool/flags.ts";
+import { counted, grouped } from "../tool/wording.ts";
 import { visible } from "./escapes.ts";
 import type { Chronicle } from "./feed/chronicle.ts";
 import { silentPrimaries } from "./feed/survey.ts";
@@ -171,17 +172,32 @@ export class Operation {
   async run(job: Job, chronicle: Chronicle): Promise<string | null> {
     const { title } = job;
     this.running = { title, step: "", progress: null, isStopping: false, isPaused: false };
+    let begun = 0;
     try {
-      await runJob(this.#context, job, ({ text }) => this.#context.note(text));
+      await runJob(this.#context, job, ({ text }) => {
+        begun++;
+        this.#context.note(text);
+      });
       const user = this.#context.peers.access.username;
-      chronicle.add(`${title}: done`, user ? `by the user ${user}` : "by the default user");
+      const late = this.#context.isStopping ? "; it was too late to cancel" : "";
+      chronicle.add(
+        `${title}: done`,
+        `by ${user ? `the user ${user}` : "the default user"}${late}`,
+      );
     } catch (error) {
+      const reason = visible((error as Error).message);
       if (!(error instanceof Stopped)) {
-        const reason = visible((error as Error).message);
         chronicle.add(`${title}: failed`, reason);
         return reason;
       }
-      chronicle.add(`${title}: cancelled`, "nothing is half moved");
+      const { progress } = this.running;
+      const facts = [
+        `${begun} of ${counted(job.steps.length, "step")} begun`,
+        progress && `${grouped(progress.slots)} of ${counted(progress.slotsTotal, "slot")} moved`,
+        "nothing is half moved",
+        reason && `it was waiting because ${reason}`,
+      ];
+      chronicle.add(`${title}: cancelled`, facts.filter(Boolean).join("; "));
     }
     return null;
   }

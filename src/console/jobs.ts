@@ -2,7 +2,7 @@
  * The plans that visitors have seen, and the one that runs. Starting runs the very plan that was
  * shown, and only in the cluster that it was made for.
  */
-import { parseSlots, slotsText } from "../base/slot-ranges.ts";
+import { slotsText } from "../base/slot-ranges.ts";
 import { isUp, readView, type View } from "../client/cluster-view.ts";
 import type { Access, Peers } from "../client/peers.ts";
 import { randomHex } from "../env/entropy.ts";
@@ -113,12 +113,9 @@ export class Jobs {
     const running = this.#current?.operation.running ?? null;
     if (this.#failed === null) return { running, failed: null };
     const { job, reason } = this.#failed;
-    const moves = job.moves ?? [];
-    const left = moves.flatMap(({ ranges, to }) =>
-      (parseSlots(ranges) ?? []).filter((slot) => view.owners[slot]?.name !== to),
-    );
-    const slots = sum(moves, (move) => move.slots);
-    return { running, failed: { title: job.title, reason, slots, slotsLeft: left.length } };
+    const slots = sum(job.moves ?? [], (move) => move.slots);
+    const slotsLeft = sum(job.steps, (step) => step.slotsLeft?.(view) ?? 0);
+    return { running, failed: { title: job.title, reason, slots, slotsLeft } };
   }
 }
 

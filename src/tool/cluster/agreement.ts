@@ -6,7 +6,6 @@ import {
   livePrimaries,
   type Member,
   memberById,
-  readView,
   type View,
 } from "../../client/cluster-view.ts";
 import { pairsOf, stringOf } from "../../client/reply-values.ts";
@@ -15,7 +14,7 @@ import { Refusal } from "../flags.ts";
 import { runningTasks } from "./atomic-moves.ts";
 import { doubtfulImports, refuseDoubtful } from "./doubtful-keys.ts";
 import { disputeText, named, openSlots, strangers, unowned } from "./findings.ts";
-import { type Context, type Step, until } from "./job.ts";
+import { type Context, currentView, type Step, until } from "./job.ts";
 import { KeyMover } from "./key-moves.ts";
 import { hostOf } from "./placement.ts";
 import { refuseRemoved } from "./removed-node.ts";
@@ -46,7 +45,7 @@ function disagreement(view: View): string | null {
 /** Waits until the nodes know each other, agree about the slots, and `also` returns null. */
 export function untilAgreed(context: Context, also?: (view: View) => string | null): Promise<void> {
   return until(context, async () => {
-    const view = await readView(context.peers, context.seed);
+    const view = await currentView(context);
     return disagreement(view) ?? also?.(view) ?? null;
   });
 }
@@ -64,9 +63,9 @@ export function notServing(view: View): string | null {
 }
 
 /** Reads the view, giving the nodes a moment to agree, and a new replica to load. */
-export async function calmView({ peers, seed }: Context): Promise<View> {
+export async function calmView(context: Context): Promise<View> {
   for (const endMs = realTime.nowMs() + GOSSIP_MS; ; await realTime.sleep(100)) {
-    const view = await readView(peers, seed);
+    const view = await currentView(context);
     const isCalm = !view.members.some(isLoading) && disagreement(view) === null;
     if (isCalm || realTime.nowMs() > endMs) return view;
   }
@@ -127,7 +126,7 @@ export function finishStep(
 
 /** Checks that slots may move. Returns the view, and the steps that an earlier run left undone. */
 export async function readyToMove(context: Context): Promise<{ view: View; steps: Step[] }> {
-  const first = await readView(context.peers, context.seed);
+  const first = await currentView(context);
   await refuseRemoved(context, first);
   refuseSilent(
     first,

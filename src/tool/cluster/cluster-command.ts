@@ -197,19 +197,20 @@ class ClusterCommand {
       const far =
         this.#progress &&
         `${grouped(this.#progress.slots)} of ${counted(this.#progress.slotsTotal, "slot")} moved, and `;
+      const awaited = error.message && ` It was waiting because ${error.message}.`;
       return end(
         "stopped",
-        this.#hasBegun ? `${far ?? ""}nothing is half moved.` : "nothing has changed.",
+        this.#hasBegun ? `${far ?? ""}nothing is half moved.${awaited}` : "nothing has changed.",
         this.#again,
       );
     }
-    const { openSlots = [], seed } = this.#context ?? {};
+    const { lastView, openSlots = [], seed } = this.#context ?? {};
     if (openSlots.length === 0)
       return end("failed", error.message, this.#hasBegun ? this.#again : "Nothing has changed.");
     return end(
       "failed",
       error.message,
-      `This leaves ${named(openSlots)} half moved. Run: zerohop cluster fix ${seed}`,
+      `This leaves ${named(openSlots)} half moved. Run: zerohop cluster fix ${lastView?.seed ?? seed}`,
     );
   }
 }

@@ -4,7 +4,7 @@
  * resumed by planning it again.
  */
 import { normalAddress } from "../../client/addresses.ts";
-import type { Member, View } from "../../client/cluster-view.ts";
+import { isUp, type Member, memberById, readView, type View } from "../../client/cluster-view.ts";
 import type { Peers, Request } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
 import { stringOf } from "../../client/reply-values.ts";
@@ -16,7 +16,10 @@ export type KeyCopy = { readonly key: Buffer; readonly dump: Buffer; readonly ex
 
 export type Context = {
   readonly peers: Peers;
+  /** The address that the user gave. */
   readonly seed: string;
+  /** The last result of `currentView`. */
+  lastView?: View;
   /** Infinity for no limit. */
   readonly bytesPerSecond: number;
   /** True once the user has asked to stop at the next safe point. */
@@ -31,10 +34,15 @@ export type Context = {
   rescue(copy: KeyCopy): void;
 };
 
-export type Step = { readonly text: string; run(): Promise<unknown> };
+export type Step = {
+  readonly text: string;
+  run(): Promise<unknown>;
+  /** Of a step that moves slots: how many are not with their new shard. */
+  slotsLeft?(view: View): number;
+};
 export type Job = Omit<Plan, "steps"> & { readonly steps: readonly Step[] };
 
-/** The job ended at a safe point because the user asked for it. */
+/** The job ended at a safe point because the user asked for it. A message names what it awaited. */
 export class Stopped extends Error {}
 
 /** Long enough for one big key, or for a node that saves its configuration to a slow disk. */
@@ -48,6 +56,25 @@ export function planOf(job: Job): Plan {
 
 export function stopIfAsked(context: Context): void {
   if (context.isStopping) throw new Stopped();
+}
+
+/** Reads the cluster through the node that answered last, or else through any other. */
+export async function currentView(context: Context): Promise<View> {
+  const { lastView, peers, seed } = context;
+  const others = lastView?.members.filter(isUp).map(({ address }) => address) ?? [];
+  let failure: unknown;
+  for (const address of new Set([lastView?.seed ?? seed, seed, ...others])) {
+    try {
+      const view = await readView(peers, address);
+      // A member's address may be another cluster's by now.
+      if (address !== seed && !view.members.some(({ id }) => memberById(lastView!, id))) continue;
+      context.lastView = view;
+      return view;
+    } catch (error) {
+      failure ??= error;
+    }
+  }
+  throw failure;
 }
 
 export async function runJob(
@@ -76,7 +103,10 @@ export async function order(
   throw new Error(`${node.name} answered ${words.join(" ")} with: ${stringOf(replies[at])}`);
 }
 
-/** Waits until `obstacle` returns null. Explains one that stays, and at last throws it. */
+/**
+ * Waits until `obstacle` returns null. Explains one that stays, and at last throws it. What the
+ * nodes were told goes on without the tool, so the user can stop only a wait that is stuck.
+ */
 export async function until(
   context: Context,
   obstacle: () => Promise<string | null>,
@@ -87,11 +117,12 @@ export async function until(
   for (let pauseMs = 10; ; pauseMs = Math.min(pauseMs * 2, 250)) {
     const text = await obstacle();
     if (text === null) return;
-    stopIfAsked(context);
     if (text !== last) sinceMs = realTime.nowMs();
     last = text;
     if (realTime.nowMs() - sinceMs > GIVE_UP_AFTER_MS) throw new Error(text);
-    if (realTime.nowMs() - sinceMs > EXPLAIN_AFTER_MS && explained !== text) {
+    const isStuck = realTime.nowMs() - sinceMs > EXPLAIN_AFTER_MS;
+    if (isStuck && context.isStopping) throw new Stopped(text);
+    if (isStuck && explained !== text) {
       explained = text;
       context.note(`Still waiting: ${text}`);
     }

@@ -6,10 +6,18 @@ import { realTime } from "../../env/real-time.ts";
 import { Refusal } from "../flags.ts";
 import { counted, size, sum } from "../wording.ts";
 import { MOVER_NAME, untilAgreed } from "./agreement.ts";
-import { bestWay, failingImports, moveAtomically, NotPermitted, type Way } from "./atomic-moves.ts";
-import { type Context, type Step, stopIfAsked } from "./job.ts";
+import {
+  bestWay,
+  failingImports,
+  moveAtomically,
+  NotPermitted,
+  runningTasks,
+  type Way,
+} from "./atomic-moves.ts";
+import { type Context, type Step, Stopped, stopIfAsked, until } from "./job.ts";
 import { KeyMover } from "./key-moves.ts";
 import type { PlannedMove, Progress } from "./plan.ts";
+import { Shards } from "./shards.ts";
 import type { Loads } from "./slot-loads.ts";
 import { strayFindings } from "./strays.ts";
 
@@ -34,14 +42,16 @@ const total = (slots: readonly number[], column: Float64Array): number =>
 class Run {
   readonly #context: Context;
   readonly #loads: Loads;
+  readonly #shards: Shards;
   readonly #progress: Progress;
   /** Pauses push it forward, so that they count neither for the rate nor for the time left. */
   #beganMs = realTime.nowMs();
   readonly #work: number;
   #bytes = 0;
 
-  constructor(context: Context, slots: readonly number[], loads: Loads) {
+  constructor(context: Context, slots: readonly number[], loads: Loads, shards: Shards) {
     this.#context = context;
+    this.#shards = shards;
     this.#loads = loads;
     this.#work = total(slots, loads.memory) + slots.length * SLOT_BYTES;
     this.#progress = {
@@ -87,9 +97,76 @@ class Run {
       await realTime.sleep(Math.min(100, dueMs - realTime.nowMs()));
   }
 
-  async move({ from, to, slots }: Move, way: Way): Promise<void> {
+  /** Returns whether there was a pause. */
+  async #sitOutPause(): Promise<boolean> {
+    const context = this.#context;
+    const [wasPaused, pausedMs] = [context.isPaused, realTime.nowMs()];
+    while (context.isPaused && !context.isStopping) await realTime.sleep(100);
+    this.#beganMs += realTime.nowMs() - pausedMs;
+    stopIfAsked(context);
+    return wasPaused;
+  }
+
+  /** What is left of a planned move, between the present primaries of its two shards. */
+  async #restOf(planned: Move): Promise<Move> {
+    const context = this.#context;
+    const [to] = (await this.#shards.primariesOf(context, [planned.to])) as [Member];
+    const arrived = new Set(to.slots);
+    const slots = planned.slots.filter((slot) => !arrived.has(slot));
+    // A source without slots may be a replica of the target by now.
+    if (slots.length === 0) return { from: planned.from, to, slots };
+    const [from] = (await this.#shards.primariesOf(context, [planned.from])) as [Member];
+    return { from, to, slots };
+  }
+
+  async move(planned: Move, way: Way): Promise<void> {
+    const context = this.#context;
+    const slotsBefore = this.#progress.slots;
+    let rest = await this.#restOf(planned);
+    while (rest.slots.length > 0) {
+      const last = rest;
+      this.#progress.slots = slotsBefore + planned.slots.length - last.slots.length;
+      try {
+        if (await this.#moveUntilPause(last, way)) break;
+        rest = await this.#restOf(planned);
+      } catch (error) {
+        if (error instanceof NotPermitted) {
+          context.note(
+            `Moving key by key, since an atomic move is not permitted (${error.message}).`,
+          );
+          way = "MIGRATE";
+          rest = await this.#restOf(planned);
+        } else rest = await this.#afterFailover(planned, last, error);
+      }
+    }
+    this.#progress.slots = slotsBefore + planned.slots.length;
+    // The next target takes a new epoch without a vote, so it must have heard of this one's.
+    await untilAgreed(context);
+  }
+
+  /** Throws `error` again unless a failover explains it. Half-moved keys are a matter for `fix`. */
+  async #afterFailover(planned: Move, last: Move, error: unknown): Promise<Move> {
+    const context = this.#context;
+    if (error instanceof Stopped || context.openSlots.length > 0) throw error;
+    const rest = await this.#restOf(planned);
+    const { from, to } = rest;
+    if (rest.slots.length === 0) return rest;
+    if (from.id === last.from.id && to.id === last.to.id) throw error;
+    context.note(`After a failover, the move goes on from ${from.name} to ${to.name}.`);
+    await untilAgreed(context);
+    await until(context, async () =>
+      (await runningTasks(context.peers, [from, to])).length > 0
+        ? "the batch that the failover has cut off has not ended"
+        : null,
+    );
+    return this.#restOf(planned);
+  }
+
+  /** Returns false after a pause, in which the roles may have changed. */
+  async #moveUntilPause({ from, to, slots }: Move, way: Way): Promise<boolean> {
     const context = this.#context;
     const { keys, memory } = this.#loads;
+    await context.peers.ask(to.address, "CLIENT", "SETNAME", MOVER_NAME);
     Object.assign(this.#progress, { from: from.name, to: to.name });
     const mover = new KeyMover(context, from, to, (slot, count, pauseMs) =>
       this.#count(count, (count * memory[slot]!) / Math.max(1, keys[slot]!), pauseMs),
@@ -97,31 +174,18 @@ class Run {
     const limit = way === "MIGRATE" ? KEY_BATCH : ATOMIC_BATCH;
     const room = isCache(to) ? CACHE_SHARE * figure(to, "maxmemory") : limit.bytes;
     for (const batch of this.#batches(slots, { ...limit, bytes: Math.min(limit.bytes, room) })) {
-      const pausedMs = realTime.nowMs();
-      while (context.isPaused && !context.isStopping) await realTime.sleep(100);
-      this.#beganMs += realTime.nowMs() - pausedMs;
-      stopIfAsked(context);
+      if (await this.#sitOutPause()) return false;
       if (way === "MIGRATE") {
         await mover.move(batch);
         this.#progress.slots += batch.length;
         await this.#count(0, 0, null);
       } else {
-        let pauseMs: number | null;
-        try {
-          pauseMs = await moveAtomically(context, from, to, batch);
-        } catch (error) {
-          if (!(error instanceof NotPermitted)) throw error;
-          context.note(
-            `Moving key by key, since an atomic move is not permitted (${error.message}).`,
-          );
-          return this.move({ from, to, slots: slots.slice(slots.indexOf(batch[0]!)) }, "MIGRATE");
-        }
+        const pauseMs = await moveAtomically(context, from, to, batch);
         this.#progress.slots += batch.length;
         await this.#count(total(batch, keys), total(batch, memory), pauseMs);
       }
     }
-    // The next target takes a new epoch without a vote, so it must have heard of this one's.
-    await untilAgreed(context);
+    return true;
   }
 }
 
@@ -203,7 +267,7 @@ export async function planMoves(
   moves: readonly Move[],
   loads: Loads,
   overfull: Overfull,
-): Promise<{ steps: Step[]; moves: PlannedMove[]; notes: string[] }> {
+): Promise<{ steps: Step[]; moves: PlannedMove[]; notes: string[]; shards: Shards }> {
   const { peers } = context;
   const notes = checkRoom(moves, loads, overfull);
   for (const { from } of moves) {
@@ -217,14 +281,21 @@ export async function planMoves(
   const ways = await Promise.all(moves.map(({ from, to }) => bestWay(peers, from, to)));
   if (moves.length > 0) await refuseLeftovers(context, view, moves, ways);
   const all = moves.flatMap(({ slots }) => slots);
+  const shards = new Shards(view, all);
+  const slotsLeft = (now: View): number =>
+    sum(moves, ({ to, slots }) => {
+      const arrived = new Set(shards.membersOf(to, now).flatMap((node) => node.slots));
+      return slots.filter((slot) => !arrived.has(slot)).length;
+    });
   const run = async (): Promise<void> => {
-    for (const { to } of moves) await peers.ask(to.address, "CLIENT", "SETNAME", MOVER_NAME);
-    const running = new Run(context, all, loads);
+    const running = new Run(context, all, loads, shards);
     for (const [i, move] of moves.entries()) await running.move(move, ways[i]!);
   };
   return {
     notes,
-    steps: all.length === 0 ? [] : [{ text: `Move ${counted(all.length, "slot")}`, run }],
+    shards,
+    steps:
+      all.length === 0 ? [] : [{ text: `Move ${counted(all.length, "slot")}`, run, slotsLeft }],
     moves: moves.map(({ from, to, slots }, i) => ({
       from: from.name,
       to: to.name,

@@ -6,7 +6,6 @@ import {
   keyCount,
   livePrimaries,
   type Member,
-  readView,
   type View,
 } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
@@ -16,7 +15,7 @@ import { SLOTS } from "../../limits.ts";
 import { counted, sum } from "../wording.ts";
 import { arrivingSlots } from "./atomic-moves.ts";
 import { isStalled, openSlots } from "./findings.ts";
-import type { Context } from "./job.ts";
+import { type Context, currentView } from "./job.ts";
 import type { Finding } from "./plan.ts";
 import { countKeys } from "./slot-loads.ts";
 
@@ -96,13 +95,14 @@ async function poll(peers: Peers, view: View, filter: StrayFilter): Promise<Find
  * slot that has moved since the view was read.
  */
 export async function strayFindings(
-  { peers, seed }: Context,
+  context: Context,
   view: View,
   filter: StrayFilter = () => true,
 ): Promise<Finding[]> {
+  const { peers } = context;
   const first = await poll(peers, view, filter);
   if (first.length === 0) return [];
   await realTime.sleep(SECOND_POLL_MS);
-  const second = await poll(peers, await readView(peers, seed), filter);
+  const second = await poll(peers, await currentView(context), filter);
   return second.filter(({ what }) => first.some((finding) => finding.what === what));
 }

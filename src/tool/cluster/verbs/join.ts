@@ -9,7 +9,6 @@ import {
   keyCount,
   livePrimaries,
   type Member,
-  readView,
   type View,
 } from "../../../client/cluster-view.ts";
 import { bytesOf, itemsOf, stringOf } from "../../../client/reply-values.ts";
@@ -19,7 +18,7 @@ import { type Flags, Refusal } from "../../flags.ts";
 import { counted } from "../../wording.ts";
 import { busAdvice, notServing, untilAgreed } from "../agreement.ts";
 import { named } from "../findings.ts";
-import { type Context, type Job, order, type Step, until } from "../job.ts";
+import { type Context, currentView, type Job, order, type Step, until } from "../job.ts";
 import { refuseLastCopy } from "../last-copies.ts";
 import { hostOf, placeShards } from "../placement.ts";
 import { refuseRemoved } from "../removed-node.ts";
@@ -223,7 +222,7 @@ async function functionSteps(
 }
 
 export async function add(context: Context, flags: Flags): Promise<Job> {
-  const view = await readView(context.peers, context.seed);
+  const view = await currentView(context);
   const word = flags.text("replica-of");
   const primary = word === undefined ? null : pickPrimary(context, view, word);
   const job = await addNodes(context, view, await askNew(context, flags.words.slice(1)), primary);

@@ -6,14 +6,21 @@ import {
   isUp,
   type Member,
   memberById,
-  readView,
   replicasOf,
   type View,
 } from "../../../client/cluster-view.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { calmView, refuseSilent, untilAgreed } from "../agreement.ts";
 import { trailing } from "../findings.ts";
-import { type Context, type Job, order, pick, type Step } from "../job.ts";
+import {
+  type Context,
+  currentView,
+  type Job,
+  order,
+  pick,
+  type Step,
+  stopIfAsked,
+} from "../job.ts";
 import { hostOf } from "../placement.ts";
 
 /** The live replicas of a primary, the one with the most data first. */
@@ -28,11 +35,8 @@ export function candidates(view: View, primary: Member): Member[] {
 }
 
 /** While the user read the plan, the primary may have returned, or another replica may have won. */
-async function isStillOrphaned(
-  { peers, seed }: Context,
-  { id, primaryId }: Member,
-): Promise<boolean> {
-  const view = await readView(peers, seed);
+async function isStillOrphaned(context: Context, { id, primaryId }: Member): Promise<boolean> {
+  const view = await currentView(context);
   const primary = memberById(view, primaryId);
   return (
     memberById(view, id)?.primaryId === primaryId &&
@@ -62,6 +66,7 @@ export function promoteStep(
       // A node that takes the candidate for a primary would deny it its vote.
       await untilAgreed(context, unheard);
       if (how.length > 0 && !(await isStillOrphaned(context, replica))) return;
+      stopIfAsked(context);
       await order(
         context,
         replica,

@@ -1,14 +1,8 @@
 /** `rejoin`: puts a node that has lost its files back into its shard, and forgets its old ID. */
-import {
-  isUp,
-  type Member,
-  memberById,
-  readView,
-  type View,
-} from "../../../client/cluster-view.ts";
+import { isUp, type Member, memberById, type View } from "../../../client/cluster-view.ts";
 import { fieldsOf, itemsOf, mapOf } from "../../../client/reply-values.ts";
 import { type Flags, Refusal } from "../../flags.ts";
-import type { Context, Job } from "../job.ts";
+import { type Context, currentView, type Job } from "../job.ts";
 import { addNodes, askNew } from "./join.ts";
 import { farewellStep } from "./remove.ts";
 
@@ -26,7 +20,7 @@ async function ownersOfShard(
 }
 
 export async function rejoin(context: Context, flags: Flags): Promise<Job> {
-  const view = await readView(context.peers, context.seed);
+  const view = await currentView(context);
   const node = (await askNew(context, flags.words.slice(1)))[0]!;
   const title = `Put ${node.name} back into its shard`;
   if (view.members.length === 1)

@@ -4,7 +4,6 @@ import {
   livePrimaries,
   type Member,
   productOf,
-  readView,
   replicasOf,
   type View,
 } from "../../../client/cluster-view.ts";
@@ -14,11 +13,21 @@ import { numberOf, stringOf } from "../../../client/reply-values.ts";
 import { realTime } from "../../../env/real-time.ts";
 import { type Flags, Refusal } from "../../flags.ts";
 import { readyToMove } from "../agreement.ts";
-import { type Context, type Job, matching, order, pick, type Step, until } from "../job.ts";
+import {
+  type Context,
+  currentView,
+  type Job,
+  matching,
+  order,
+  pick,
+  type Step,
+  until,
+} from "../job.ts";
 import { holdsKeys, refuseLastCopy } from "../last-copies.ts";
 import { planMoves } from "../moving.ts";
 import { closeness } from "../placement.ts";
 import { refuseRemoved } from "../removed-node.ts";
+import type { Shards } from "../shards.ts";
 import { readLoads } from "../slot-loads.ts";
 import { followStep, orderWhenLoaded } from "./join.ts";
 import { balancedMoves } from "./spread.ts";
@@ -42,6 +51,7 @@ function adoptionSteps(
   view: View,
   targets: readonly Member[],
   leaving: ReadonlySet<Member>,
+  shards: Shards,
 ): Step[] {
   const kept = (primary: Member): Member[] =>
     replicasOf(view, primary).filter((node) => isUp(node) && !leaving.has(node));
@@ -51,7 +61,11 @@ function adoptionSteps(
       (a, b) => closeness(a.primary, orphan) - closeness(b.primary, orphan) || a.count - b.count,
     )[0]!;
     home.count++;
-    return followStep(context, orphan, home.primary);
+    const run = async (): Promise<unknown> => {
+      const [primary] = await shards.primariesOf(context, [home.primary]);
+      return followStep(context, orphan, primary!).run();
+    };
+    return { ...followStep(context, orphan, home.primary), run };
   });
 }
 
@@ -121,7 +135,7 @@ export function farewellStep(context: Context, view: View, leaving: ReadonlySet<
 }
 
 export async function remove(context: Context, flags: Flags): Promise<Job> {
-  const first = await readView(context.peers, context.seed);
+  const first = await currentView(context);
   await refuseRemoved(context, first);
   const asked = flags.words.slice(1);
   const words = asked.filter((word) => matching(context, first, word).length > 0);
@@ -158,7 +172,7 @@ export async function remove(context: Context, flags: Flags): Promise<Job> {
   notes.push(...planned.notes);
   steps.push(
     ...planned.steps,
-    ...adoptionSteps(context, view, targets, leaving),
+    ...adoptionSteps(context, view, targets, leaving, planned.shards),
     farewellStep(context, view, leaving),
   );
   for (const node of view.members.filter((each) => !isUp(each))) {
