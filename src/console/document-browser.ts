@@ -3,11 +3,12 @@ import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { counted, grouped, size } from "../tool/wording.ts";
-import { pathText, type Steps } from "./json-path.ts";
+import { digestOf, elementDepth, pathText, type Steps } from "./json-path.ts";
 import {
   Denial,
   type DocumentPage,
   EDITED_BYTES_MAX,
+  FETCHED_BYTES_MAX,
   type JsonChild,
   STATUS,
   type ValuePage,
@@ -86,6 +87,49 @@ async function childrenAt(
   return children.filter(({ type, text }) => type !== "" && text !== "");
 }
 
+/** What the page shows of a child. */
+function lookOf({ bytes, text, type }: JsonChild): string {
+  return text ?? `${type} ${bytes}`;
+}
+
+function outlineOf(children: readonly JsonChild[]): string {
+  return digestOf(children.map(lookOf).join("\n"));
+}
+
+function indexesFrom(first: number, count: number): number[] {
+  return Array.from({ length: Math.min(count, PAGE) }, (_, i) => first + i);
+}
+
+/** The digest of `Neighbours`, as it is now. */
+export async function outlineAt(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  array: Steps,
+  first: number,
+  count: number,
+): Promise<string> {
+  return outlineOf(await childrenAt(peers, address, key, array, indexesFrom(first, count)));
+}
+
+function withNeighbours(elements: readonly JsonChild[], first: number): JsonChild[] {
+  const neighbours = { first, count: elements.length, digest: outlineOf(elements) };
+  const alike = Map.groupBy(elements, lookOf);
+  return elements.map((one) => (alike.get(lookOf(one))!.length > 1 ? { ...one, neighbours } : one));
+}
+
+/** Null if the value is too large to fetch. */
+async function digestAt(
+  peers: Peers,
+  address: string,
+  key: Buffer,
+  path: string,
+): Promise<string | null> {
+  const bytes = numberOf(onlyMatch(await peers.call(address, "JSON.DEBUG", "MEMORY", key, path)));
+  if (bytes > FETCHED_BYTES_MAX) return null;
+  return digestOf(matchText(await peers.call(address, "JSON.GET", key, path)));
+}
+
 /** The cursor is the number of the first child. */
 export async function documentPage(
   peers: Peers,
@@ -93,6 +137,7 @@ export async function documentPage(
   key: Buffer,
   steps: Steps,
   cursor: string,
+  mayWrite: boolean,
 ): Promise<DocumentPage> {
   const path = pathText(steps);
   const ask = async (command: string) => onlyMatch(await peers.call(address, command, key, path));
@@ -100,10 +145,10 @@ export async function documentPage(
   if (type === "") throw new Denial(STATUS.missing, "This value is gone.");
   if (type !== "array" && type !== "object") {
     const bytes = type === "string" ? numberOf(await ask("JSON.STRLEN")) : 0;
-    if (bytes > WHOLE_BYTES_MAX)
+    if (bytes > FETCHED_BYTES_MAX)
       throw new Denial(STATUS.refused, `This string of ${size(bytes)} is too long to show.`);
     const text = matchText(await peers.call(address, "JSON.GET", key, path));
-    return { type, count: 0, text, children: [], next: null };
+    return { type, count: 0, text, children: [], digest: null, next: null };
   }
   const count = numberOf(await ask(type === "array" ? "JSON.ARRLEN" : "JSON.OBJLEN"));
   if (type === "object" && count > NAMES_MAX) {
@@ -112,12 +157,17 @@ export async function documentPage(
   }
   const from = Math.max(0, Math.trunc(Number(cursor)) || 0);
   const to = Math.min(from + PAGE, count);
+  // Before the children: if the array shifts in between, a change is refused.
+  const needsDigest = mayWrite && from === 0 && elementDepth(steps) === steps.length;
+  const digest = needsDigest ? await digestAt(peers, address, key, path) : null;
   const names =
     type === "array"
-      ? Array.from({ length: to - from }, (_, i) => from + i)
+      ? indexesFrom(from, to - from)
       : itemsOf(await ask("JSON.OBJKEYS"))
           .slice(from, to)
           .map(stringOf);
-  const children = await childrenAt(peers, address, key, steps, names);
-  return { type, count, text: null, children, next: to < count ? String(to) : null };
+  const found = await childrenAt(peers, address, key, steps, names);
+  const isOutermost = type === "array" && elementDepth(steps) === null;
+  const children = isOutermost ? withNeighbours(found, from) : found;
+  return { type, count, text: null, children, digest, next: to < count ? String(to) : null };
 }

@@ -4,10 +4,10 @@ import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
-import { counted, sum } from "../tool/wording.ts";
-import { checkServed, keyInfo } from "./key-browser.ts";
+import { counted, grouped, sum } from "../tool/wording.ts";
+import { checkServed, isDenied, keyInfo } from "./key-browser.ts";
 import type { Api, IndexCard, Picture } from "./picture.ts";
-import { shownLine } from "./shown-text.ts";
+import { bytesShown, shownLine } from "./shown-text.ts";
 
 const PAGE = 50;
 /** Shown with each result. */
@@ -58,7 +58,7 @@ function cardOf(node: string, name: Buffer, reply: ServerReply): IndexCard {
 
 /**
  * Adds a node's indexes to `cards`, except those that it refuses or refers to another node. Then it
- * throws if one is out of service.
+ * throws if the list is incomplete.
  */
 export async function readIndexes(
   peers: Peers,
@@ -67,7 +67,8 @@ export async function readIndexes(
 ): Promise<void> {
   const list = await peers.ask(address, "FT._LIST");
   if (list.mark === "-" && stringOf(list).startsWith("ERR unknown")) return;
-  const names = itemsOf(checked(list)).map(bytesOf).sort(Buffer.compare).slice(0, INDEXES_MAX);
+  const all = itemsOf(checked(list)).map(bytesOf).sort(Buffer.compare);
+  const names = all.slice(0, INDEXES_MAX);
   const replies = await peers.send(
     address,
     names.map((name) => ["FT.INFO", name]),
@@ -75,6 +76,13 @@ export async function readIndexes(
   for (const [i, reply] of replies.entries())
     if (reply.mark !== "-") cards.push(cardOf(id, names[i]!, reply));
   checkServed(replies);
+  const denied = replies.filter(isDenied).length;
+  if (denied > 0)
+    throw new Error(
+      `This user is not permitted to see ${counted(denied, "index", "indexes")}: that takes the right to read every key with an index's prefixes.`,
+    );
+  if (all.length > names.length)
+    throw new Error(`Only the first ${INDEXES_MAX} of ${grouped(all.length)} indexes are listed.`);
 }
 
 /**
@@ -113,8 +121,8 @@ export async function searchPage(
 ): Promise<Api["search"][1]> {
   const from = Math.max(0, Math.trunc(Number(cursor)) || 0);
   const wanted = index.fields.filter(({ type }) => type !== "VECTOR").slice(0, FIELDS_MAX);
-  const returned = ["RETURN", wanted.length, ...wanted.map(({ name }) => name)];
-  const words = [index.name, query, ...returned, "LIMIT", from, PAGE, "DIALECT", 2];
+  const returned = ["RETURN", wanted.length, ...wanted.map(({ name }) => bytesShown(name))];
+  const words = [index.name, bytesShown(query), ...returned, "LIMIT", from, PAGE, "DIALECT", 2];
   const [count, ...items] = itemsOf(await peers.call(asked.address, "FT.SEARCH", ...words));
   const total = numberOf(count);
   const names = items.filter((_, n) => wanted.length === 0 || n % 2 === 0).map(bytesOf);
@@ -130,13 +138,15 @@ export async function searchPage(
   const found = await Promise.all(
     [...new Set(owners)].map(async (owner) => {
       const own = names.filter((_, n) => owners[n] === owner);
-      return (await keyInfo(peers, owner.address, own)).map((key) => ({ ...key, node: owner.id }));
+      return { node: owner.id, ...(await keyInfo(peers, owner.address, own)) };
     }),
   );
-  const byId = new Map(found.flat().map((key) => [key.id, key]));
+  const byId = new Map(
+    found.flatMap(({ infos, node }) => infos.map((key) => [key.id, { ...key, node }])),
+  );
   const keys = [...fields].flatMap(([id, shownFields]) =>
     byId.has(id) ? [{ ...byId.get(id)!, fields: shownFields }] : [],
   );
   const next = names.length > 0 && from + PAGE < total ? String(from + PAGE) : null;
-  return { total, keys, next };
+  return { total, keys, denied: sum(found, ({ denied }) => denied), next };
 }

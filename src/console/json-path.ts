@@ -21,7 +21,23 @@ export type Surroundings = {
   readonly depth: number;
   readonly digest: string;
   readonly isUnique?: boolean;
+  readonly neighbours?: Neighbours | undefined;
 };
+
+/**
+ * In an array that is too large to fetch, an element with a twin is told by those of its page:
+ * `count` elements from `first` on.
+ */
+export type Neighbours = {
+  readonly first: number;
+  readonly count: number;
+  readonly digest: string;
+};
+
+/** How many steps lead to the element of the outermost array; null if none is an index. */
+export function elementDepth(steps: Steps): number | null {
+  return steps.findIndex(Number.isInteger) + 1 || null;
+}
 
 /** FNV-1a and the length. It detects accidents, and a page may lack `crypto.subtle`. */
 export function digestOf(text: string): string {

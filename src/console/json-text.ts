@@ -2,6 +2,7 @@
  * Indents and splits JSON. It moves tokens and parses none, so long numbers and repeated names
  * stay.
  */
+import { unescaped } from "./escapes.ts";
 import type { JsonChild, JsonValue } from "./picture.ts";
 
 const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^\s{}[\],:]+/g;
@@ -56,8 +57,7 @@ export function indented(text: string): string {
 
 /** Of a text as the page shows it, with escapes for the bytes that could not be seen. */
 export function showsJson(shown: string): boolean {
-  const byte = (_: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
-  return /^(?:\s|\\x..){0,99}[[{]/.test(shown) && isJson(shown.replace(/\\x([\da-f]{2})/g, byte));
+  return /^(?:\s|\\x..){0,99}[[{]/.test(shown) && isJson(unescaped(shown));
 }
 
 /** Likewise. In JSON, the escapes of whitespace can stand only between tokens. */

@@ -17,6 +17,8 @@ import {
   type Api,
   type Binary,
   Denial,
+  EDITED_BYTES_MAX,
+  FETCHED_BYTES_MAX,
   type IndexCard,
   JSON_TYPE,
   type KeyInfo,
@@ -31,10 +33,6 @@ import { formatsFor, looksLikeFloats } from "./vector-text.ts";
 
 const STRING_PAGE_BYTES = 16 * 1024;
 const SHOWN_COMPONENTS = 6;
-/** A row that is shown in full is still cut here. */
-const WHOLE_BYTES_MAX = 16 << 20;
-/** The request of an edit has the old text and the new one. */
-const EDITED_BYTES_MAX = 32 * 1024;
 const VECTOR_BYTES_MAX = 32 * 1024;
 const NOT_SERVED = /^(NOPERM .* command|(CLUSTERDOWN|MASTERDOWN|LOADING|BUSY) )/;
 const LENGTHS = new Map<string, [command: string, one: string, many?: string]>([
@@ -54,12 +52,16 @@ export function checkServed(replies: readonly ServerReply[]): void {
     if (reply.mark === "-" && NOT_SERVED.test(stringOf(reply))) checked(reply);
 }
 
-/** Leaves out keys that are gone, have moved, or that the user may not read. */
+export function isDenied(reply: ServerReply | undefined): boolean {
+  return reply?.mark === "-" && stringOf(reply).startsWith("NOPERM");
+}
+
+/** Leaves out keys that are gone or have moved, and only counts those that the user may not read. */
 export async function keyInfo(
   peers: Peers,
   address: string,
   keys: readonly Buffer[],
-): Promise<KeyInfo[]> {
+): Promise<{ infos: KeyInfo[]; denied: number }> {
   const replies = await peers.send(
     address,
     keys.flatMap((key) => [
@@ -69,7 +71,7 @@ export async function keyInfo(
     ]),
   );
   checkServed(replies);
-  return keys.flatMap((key, i) => {
+  const infos = keys.flatMap((key, i) => {
     const [type, bytes, ttl] = replies.slice(3 * i, 3 * i + 3);
     if (bytes?.mark !== ":") return [];
     return {
@@ -80,6 +82,7 @@ export async function keyInfo(
       ttlMs: numberOf(ttl),
     };
   });
+  return { infos, denied: keys.filter((_, i) => isDenied(replies[3 * i + 1])).length };
 }
 
 /** "hash, 5,000 fields" */
@@ -150,7 +153,7 @@ export async function valuePage(
     ["PTTL", key],
   ]);
   const type = stringOf(checked(typeReply!));
-  const about = { name: shownLine(key), type, ttlMs: numberOf(ttl) };
+  const about = { name: shownLine(key, key.length), type, ttlMs: numberOf(ttl) };
   if (type === JSON_TYPE) return { ...(await wholeDocument(peers, address, key)), ...about };
   const what = type === "none" ? "This key is gone." : await describeKey(peers, address, key, type);
   const ask = askerOf(peers, address, key);
@@ -177,6 +180,7 @@ async function collectionPage(
   formats: ReadonlyMap<string, string>,
 ): Promise<Omit<ValuePage, "what">> {
   const { next, rows } = await readRows(ask, type, reading);
+  const vectors = type === "vectorset" ? await vectorDetails(ask, rows) : null;
   return {
     rows: rows.map((row) => textsOf(row, SHOWN_BYTES)),
     parts: rows.map((row) => partOfRow(type, row, SHOWN_BYTES)),
@@ -185,10 +189,10 @@ async function collectionPage(
     ),
     handles: rows.map(({ cells, reference }) => ({
       reference,
-      isCut: cells.some(({ length }) => length > SHOWN_BYTES),
+      isCut: vectors?.isCut || cells.some(({ length }) => length > SHOWN_BYTES),
       isRemovable: true,
     })),
-    ...(type === "vectorset" && (await vectorDetails(ask, rows))),
+    ...(vectors && { facts: vectors.facts, notes: vectors.notes }),
     ...(type === "hash" && rows.length > 0 && { ttlsMs: await fieldTtls(ask, rows) }),
     isReversed: reading.isReversed,
     next,
@@ -205,25 +209,26 @@ async function fieldTtls(ask: Ask, rows: readonly Row[]): Promise<number[]> {
   return itemsOf(reply).map(numberOf);
 }
 
+/** The first `most` numbers of an element's vector, as VEMB spells them. */
+async function vectorText(ask: Ask, { cells }: Row, most: number): Promise<string> {
+  const numbers = itemsOf(await ask("VEMB", cells[0]!)).map(stringOf);
+  return `[${numbers.slice(0, most).join(", ")}${numbers.length > most ? ", …" : ""}]`;
+}
+
 /** The shape of a vector set, and the start of each row's vector. */
 async function vectorDetails(
   ask: Ask,
   rows: readonly Row[],
-): Promise<Pick<ValuePage, "facts" | "notes">> {
+): Promise<{ facts: string[][]; notes: string[]; isCut: boolean }> {
   const info = mapOf(await ask("VINFO"));
   const notes: string[] = [];
-  for (const { cells } of rows) {
-    const vector = itemsOf(await ask("VEMB", cells[0]!));
-    const head = vector
-      .slice(0, SHOWN_COMPONENTS)
-      .map((x) => Number(Number(stringOf(x)).toPrecision(3)));
-    notes.push(`[${head.join(", ")}${vector.length > head.length ? ", …" : ""}]`);
-  }
+  for (const row of rows) notes.push(await vectorText(ask, row, SHOWN_COMPONENTS));
+  const dimensions = numberOf(info.get("vector-dim"));
   const facts = [
-    ["Dimensions", String(numberOf(info.get("vector-dim")))],
+    ["Dimensions", String(dimensions)],
     ["Quantization", stringOf(info.get("quant-type"))],
   ];
-  return { facts, notes };
+  return { facts, notes, isCut: dimensions > SHOWN_COMPONENTS };
 }
 
 /** Null for any other string. Naming the key twice keeps PFCOUNT from writing its cache. */
@@ -246,7 +251,7 @@ async function hyperLogLogPage(
 async function stringPage(ask: Ask, at: number): Promise<Omit<ValuePage, "what">> {
   const bytes = bytesOf(await ask("GETRANGE", at, at + STRING_PAGE_BYTES));
   const isCut = bytes.length > STRING_PAGE_BYTES;
-  const fits = isCut && at === 0 && numberOf(await ask("STRLEN")) <= WHOLE_BYTES_MAX;
+  const fits = isCut && at === 0 && numberOf(await ask("STRLEN")) <= FETCHED_BYTES_MAX;
   return {
     rows: [[shown(bytes, STRING_PAGE_BYTES)]],
     parts: [at === 0 ? partOf(Buffer.alloc(0), bytes, STRING_PAGE_BYTES) : null],
@@ -265,12 +270,16 @@ export async function wholeRow(
 ): Promise<Api["row"][1]> {
   const ask = askerOf(peers, address, key);
   if (reference === "") {
-    const bytes = bytesOf(await ask("GETRANGE", 0, WHOLE_BYTES_MAX));
+    const bytes = bytesOf(await ask("GETRANGE", 0, FETCHED_BYTES_MAX));
     const part = partOf(Buffer.alloc(0), bytes, EDITED_BYTES_MAX);
-    return { row: [shown(bytes, WHOLE_BYTES_MAX)], part };
+    return { row: [shown(bytes, FETCHED_BYTES_MAX)], part };
   }
   const type = stringOf(await ask("TYPE"));
   const row = await findRow(ask, type, reference);
   if (row === null) throw new Denial(STATUS.refused, "This has moved or gone. Refresh the value.");
-  return { row: textsOf(row, WHOLE_BYTES_MAX), part: partOfRow(type, row, EDITED_BYTES_MAX) };
+  return {
+    row: textsOf(row, FETCHED_BYTES_MAX),
+    part: partOfRow(type, row, EDITED_BYTES_MAX),
+    ...(type === "vectorset" && { note: await vectorText(ask, row, Infinity) }),
+  };
 }

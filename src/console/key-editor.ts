@@ -4,8 +4,9 @@ import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { findUnmoved } from "./collection-browser.ts";
-import { matchText, stepsOf } from "./document-browser.ts";
-import { digestOf, pathText, type Steps, type Surroundings } from "./json-path.ts";
+import { matchText, outlineAt, stepsOf } from "./document-browser.ts";
+import { textShown } from "./escapes.ts";
+import { digestOf, elementDepth, pathText, type Steps, type Surroundings } from "./json-path.ts";
 import { childrenOf } from "./json-text.ts";
 import { askerOf } from "./key-browser.ts";
 import {
@@ -92,6 +93,14 @@ async function edit(
   await commit(peers, address, writes);
 }
 
+function memberName(shown: string): string {
+  try {
+    return textShown(shown);
+  } catch {
+    throw new Denial(STATUS.bad, "The name of a member must be UTF-8.");
+  }
+}
+
 async function documentWrite(
   peers: Peers,
   address: string,
@@ -107,7 +116,7 @@ async function documentWrite(
     if (stringOf(await ask("JSON.TYPE", path)) !== (name === null ? "array" : "object"))
       throw new Denial(STATUS.refused, CHANGED);
     if (name === null) return ["JSON.ARRAPPEND", key, path, text];
-    return ["JSON.SET", key, pathText([...steps, name]), text, "NX"];
+    return ["JSON.SET", key, pathText([...steps, memberName(name)]), text, "NX"];
   }
   const current = matchText(await peers.call(address, "JSON.GET", key, path));
   if (current === "" || current !== change.old) throw new Denial(STATUS.refused, CHANGED);
@@ -123,8 +132,16 @@ async function isAsSeen(
   address: string,
   key: Buffer,
   steps: Steps,
-  { depth, digest, isUnique }: Surroundings,
+  within: Surroundings | null | undefined,
 ): Promise<boolean> {
+  if (elementDepth(steps) === null) return true;
+  if (!within || within.depth > elementDepth(steps)!) return false;
+  const { depth, digest, isUnique, neighbours } = within;
+  if (neighbours) {
+    const { count, first } = neighbours;
+    const outline = await outlineAt(peers, address, key, steps.slice(0, depth - 1), first, count);
+    if (outline !== neighbours.digest) return false;
+  }
   const path = pathText(steps.slice(0, isUnique ? depth - 1 : depth));
   const around = matchText(await peers.call(address, "JSON.GET", key, path));
   if (!isUnique) return digestOf(around) === digest;
@@ -142,7 +159,7 @@ async function changeDocument(
   await peers.call(address, "WATCH", key);
   if (stringOf(await peers.call(address, "TYPE", key)) !== JSON_TYPE)
     throw new Denial(STATUS.refused, CHANGED);
-  if (change.within && !(await isAsSeen(peers, address, key, change.steps, change.within)))
+  if (!(await isAsSeen(peers, address, key, change.steps, change.within)))
     throw new Denial(STATUS.refused, CHANGED);
   const write = await documentWrite(peers, address, key, change);
   if ((await commit(peers, address, [write])).mark === "nil")
@@ -170,7 +187,7 @@ export async function add(
     ["string", ["SETNX", key, text]],
     ["hash", ["HSETNX", key, part, text]],
     ["list", ["RPUSH", key, text]],
-    ["set", ["SADD", key, text]],
+    ["set", ["SADD", key, bytesShown(text)]],
     ["zset", ["ZADD", key, "NX", text, part]],
     ["stream", ["XADD", key, "*", part, text]],
     ["json", ["JSON.SET", key, "$", text, "NX"]],
@@ -271,8 +288,15 @@ export async function changeKey(
 
 function surroundingsOf(value: unknown): Surroundings | null {
   if (value === undefined || value === null) return null;
-  const { depth, digest, isUnique } = value as Record<string, unknown>;
-  return { depth: Number(depth), digest: String(digest), isUnique: isUnique === true };
+  const { depth, digest, isUnique, neighbours } = value as Record<string, unknown>;
+  const near = Object(neighbours) as Record<string, unknown>;
+  const [at, first, count] = stepsOf([depth, near["first"] ?? 0, near["count"] ?? 0]).map(Number);
+  return {
+    depth: at!,
+    digest: String(digest),
+    isUnique: isUnique === true,
+    neighbours: count ? { first: first!, count, digest: String(near["digest"]) } : undefined,
+  };
 }
 
 function ownEditOf(value: unknown): OwnEdit {

@@ -1,5 +1,5 @@
 /** Lists, counts and deletes the keys that match a pattern, on all primaries, a page at a time. */
-import { livePrimaries, type Member, type View } from "../client/cluster-view.ts";
+import { isUp, livePrimaries, type Member, type View } from "../client/cluster-view.ts";
 import type { Peers } from "../client/peers.ts";
 import {
   bytesOf,
@@ -11,7 +11,7 @@ import {
   stringOf,
 } from "../client/reply-values.ts";
 import { slotOf } from "../client/routing/directory.ts";
-import { amount, sum } from "../tool/wording.ts";
+import { amount, grouped, sum } from "../tool/wording.ts";
 import { silentPrimaries } from "./feed/survey.ts";
 import { keyInfo } from "./key-browser.ts";
 import { type Api, Denial, type KeyFilter, type KeyPage, type Picture, STATUS } from "./picture.ts";
@@ -25,7 +25,7 @@ const BATCH = 5000;
 const USUAL_DATABASES = 16;
 const DATABASES_MAX = 1024;
 
-type KeySource = Member & { lists(key: Buffer): boolean };
+export type KeySource = Member & { lists(key: Buffer): boolean };
 
 /** Members with scopes copy each other's keys: the writer lists a key, or else the first member. */
 export function keySources(view: View, scopes: Picture["scopes"]): KeySource[] {
@@ -52,7 +52,7 @@ export async function databaseSizes(
   view: View,
   isCluster: boolean,
 ): Promise<number[]> {
-  const nodes = livePrimaries(view);
+  const nodes = isCluster ? livePrimaries(view) : view.members.filter(isUp);
   const told = mapOf(await peers.ask(view.seed, "CONFIG", "GET", "databases")).get("databases");
   const used = nodes.flatMap(({ info }) =>
     Object.keys(info).filter((name) => /^db\d+$/.test(name)),
@@ -61,7 +61,7 @@ export async function databaseSizes(
     isCluster ? 1 : numberOf(told) || USUAL_DATABASES,
     ...used.map((name) => 1 + Number(name.slice(2))),
   );
-  // Outside of a cluster, the primaries hold copies of each other's keys.
+  // Outside of a cluster, the nodes hold copies of each other's keys.
   return Array.from({ length: Math.min(count, DATABASES_MAX) }, (_, n) => {
     const keysOf = ({ info }: Member): number => Number(pairsOf(info[`db${n}`] ?? "")["keys"] ?? 0);
     return isCluster ? sum(nodes, keysOf) : Math.max(0, ...nodes.map(keysOf));
@@ -75,13 +75,10 @@ export type Walk = KeyFilter & {
 };
 
 /** A count or deletion must not pass over the keys of a primary that is down. */
-export function checkAllAnswer(view: View): void {
-  const [silent] = silentPrimaries(view);
+export function checkAllAnswer(view: View, picture: Picture): void {
+  const silent = silentPrimaries(view)[0]?.name ?? picture.silent[0];
   if (silent !== undefined)
-    throw new Denial(
-      STATUS.failed,
-      `${silent.name} does not answer, so its keys are out of reach.`,
-    );
+    throw new Denial(STATUS.failed, `${silent} does not answer, so its keys are out of reach.`);
 }
 
 /** Visits names until `visit` has counted `wanted` of them. Returns the next cursor. */
@@ -119,14 +116,15 @@ async function walk(
 
 export async function keyPage(peers: Peers, of: Walk): Promise<KeyPage> {
   const keys: KeyPage["keys"][number][] = [];
+  let denied = 0;
   const next = await walk(peers, of, PAGE, async ({ address, id }, names) => {
-    const infos = (await keyInfo(peers, address, names)).filter(
-      ({ type }) => !of.type || type === of.type,
-    );
+    const found = await keyInfo(peers, address, names);
+    const infos = found.infos.filter(({ type }) => !of.type || type === of.type);
+    denied += found.denied;
     keys.push(...infos.map((info) => ({ ...info, node: id })));
     return infos.length;
   });
-  return { keys, next };
+  return { keys, denied, next };
 }
 
 /** Leaves out the keys that the list does not show either, such as those the user may not read. */
@@ -191,6 +189,11 @@ export async function prefixList(
   const lines = [...counts]
     .sort((a, b) => b[1] - a[1])
     .slice(0, PREFIXES)
-    .map(([name, count]) => ({ name, pattern: `${literal(name)}*`, figure: amount(count) }));
+    .map(([name, count]) => ({
+      name,
+      pattern: `${literal(name)}*`,
+      figure: amount(count),
+      exact: grouped(count),
+    }));
   return { lines, hint: next === null ? "" : `${amount(keys)} keys seen`, next: null };
 }

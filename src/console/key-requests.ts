@@ -1,6 +1,7 @@
 /** The requests of the page that concern keys, in any database. */
 import { isUp, type Member, type View } from "../client/cluster-view.ts";
 import type { Peers, Request } from "../client/peers.ts";
+import { numberOf } from "../client/reply-values.ts";
 import { checkWrite, memberNamed, type Rights } from "./actions.ts";
 import { documentPage, stepsOf } from "./document-browser.ts";
 import { searchPage } from "./index-browser.ts";
@@ -55,14 +56,19 @@ function placeOf(request: KeyRequest): [peers: Peers, address: string, key: Buff
   return [request.peers, nodeOf(request).address, Buffer.from(request.text("id"), "base64")];
 }
 
+function writerOf(view: View, { scopes }: Picture, key: Buffer): Member {
+  const node = ownerOf(view, scopes, key);
+  if (node === undefined) throw new Denial(STATUS.failed, "No primary answers.");
+  return node;
+}
+
 /** Makes the key of this name, by `write` on the node that it belongs to. */
 async function makeKey(
   { body, picture, text, view }: KeyRequest,
   write: (address: string, key: Buffer) => Promise<void>,
 ): Promise<Key> {
   const key = bytesShown(text("name"));
-  const node = ownerOf(view, picture.scopes, key);
-  if (node === undefined) throw new Denial(STATUS.failed, "No primary answers.");
+  const node = writerOf(view, picture, key);
   await write(node.address, key);
   const database = body["database"] as number;
   return { id: key.toString("base64"), name: shownLine(key), node: node.id, database };
@@ -76,14 +82,21 @@ function walkOf({ picture, text, view }: KeyRequest): Walk {
 const ANSWERS: Readonly<Record<string, (request: KeyRequest) => Promise<unknown>>> = {
   databases: ({ peers, picture, view }) => databaseSizes(peers, view, picture.isCluster),
   keys: (request) => keyPage(request.peers, walkOf(request)),
+  expiries: ({ body, peers, picture, view }) =>
+    Promise.all(
+      [body["ids"]].flat().map(async (id) => {
+        const key = Buffer.from(String(id), "base64");
+        return numberOf(await peers.call(writerOf(view, picture, key).address, "PTTL", key));
+      }),
+    ),
   prefixes: ({ peers, picture, view }) => prefixList(peers, keySources(view, picture.scopes)),
   count(request) {
-    checkAllAnswer(request.view);
+    checkAllAnswer(request.view, request.picture);
     return countKeys(request.peers, walkOf(request), false);
   },
   delete(request) {
     checkWrite(request.rights, request.text("confirmed"));
-    checkAllAnswer(request.view);
+    checkAllAnswer(request.view, request.picture);
     return countKeys(request.peers, walkOf(request), true);
   },
   async value(request) {
@@ -97,7 +110,12 @@ const ANSWERS: Readonly<Record<string, (request: KeyRequest) => Promise<unknown>
   },
   row: (request) => wholeRow(...placeOf(request), request.text("reference")),
   document: (request) =>
-    documentPage(...placeOf(request), stepsOf(request.body["steps"]), request.text("cursor")),
+    documentPage(
+      ...placeOf(request),
+      stepsOf(request.body["steps"]),
+      request.text("cursor"),
+      request.rights.mayWrite,
+    ),
   test: (request) => testItem(...placeOf(request), bytesShown(request.text("item"))),
   groups: (request) => streamGroups(...placeOf(request)),
   pending: (request) =>

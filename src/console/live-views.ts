@@ -3,14 +3,14 @@
  * visitor's login, and ends when the page stops asking.
  */
 import { isPrimary, type Member, type View } from "../client/cluster-view.ts";
-import type { Access } from "../client/peers.ts";
+import type { Access, Request } from "../client/peers.ts";
 import { type ServerReply, treeOf } from "../client/reply-reader.ts";
 import { bytesOf, checked, itemsOf } from "../client/reply-values.ts";
 import { realTime, repeat, unixMs, within } from "../env/real-time.ts";
 import { serversOf } from "./feed/survey.ts";
 import { isPartOfInfo, type OwnClients, OwnPeers } from "./own-clients.ts";
 import { Denial, type LiveLine, type LivePage, type LiveRequest, STATUS } from "./picture.ts";
-import { SHOWN_BYTES, shown, shownQuoted } from "./shown-text.ts";
+import { bytesShown, globOf, SHOWN_BYTES, shown, shownQuoted } from "./shown-text.ts";
 
 const VIEWS_MAX = 8;
 /** Between two requests: the lines that are kept, and how many end the view. */
@@ -49,9 +49,11 @@ class LiveView {
   }
 
   async watchChannels(nodes: readonly Member[], channels: string): Promise<void> {
-    const command = /[*?[]/.test(channels) ? "PSUBSCRIBE" : "SUBSCRIBE";
+    const request = /[*?[]/.test(channels)
+      ? ["PSUBSCRIBE", Buffer.from(globOf(channels), "latin1")]
+      : ["SUBSCRIBE", bytesShown(channels)];
     for (const node of nodes)
-      await this.#listen(node, [command, channels], (reply) => {
+      await this.#listen(node, request, (reply) => {
         const [source, text] = itemsOf(reply)
           .slice(-2)
           .map((item) => shown(bytesOf(item)));
@@ -61,7 +63,7 @@ class LiveView {
 
   async #listen(
     { address, name }: Member,
-    words: string[],
+    words: Request,
     heard: (reply: ServerReply) => void,
   ): Promise<void> {
     const connection = await this.#peers.open(address);

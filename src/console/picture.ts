@@ -1,12 +1,14 @@
 /** What the console's program and its page say to each other, as JSON. */
 import type { Finding, Plan, Progress } from "../tool/cluster/plan.ts";
-import type { Steps, Surroundings } from "./json-path.ts";
+import type { Neighbours, Steps, Surroundings } from "./json-path.ts";
 
 /** The slot map draws one cell for this many slots. */
 export const SLOTS_PER_CELL = 4;
 
 /** An edit of a JSON value sends its old and its new text, and both must fit in one request. */
 export const EDITED_BYTES_MAX: number = 32 * 1024;
+/** The most that the console fetches of one value. */
+export const FETCHED_BYTES_MAX: number = 16 * 1024 * 1024;
 /** As TYPE names it. */
 export const JSON_TYPE = "ReJSON-RL";
 
@@ -52,6 +54,10 @@ export type Picture = {
   /** The part of all keys that the lists have seen, from 0 to 1. */
   readonly sampled: number;
   readonly scopes: readonly Readonly<Record<string, string>>[];
+  /** With scopes, the like for the keys outside of them. */
+  readonly otherKeys: Readonly<Record<string, string>> | null;
+  /** With scopes, true unless a member that answers is known to hold a copy of every key. */
+  readonly isScattered: boolean;
   readonly indexes: readonly IndexCard[];
   /** Moves that the console did not start. */
   readonly moves: readonly { readonly title: string; readonly detail: string }[];
@@ -87,7 +93,7 @@ export type NodeCard = {
 
 /** Calls a second, and the milliseconds within which 99 % of them ran. */
 export type Pace = { readonly calls: Figure; readonly p99: Figure };
-/** The pace of each primary, by hue. */
+/** The pace of each shard with its replicas, by hue. */
 export type Moment = { readonly unixMs: number; readonly paces: Readonly<Record<number, Pace>> };
 
 export type Heat = {
@@ -112,6 +118,8 @@ export type KeyLine = {
   readonly hue: number | null;
   readonly what: string;
   readonly figure: string;
+  /** The figure without rounding. */
+  readonly exact: string;
   /** Finds these keys with SCAN. */
   readonly pattern: string;
   /** Of a single key: its bytes in base64. */
@@ -166,6 +174,8 @@ export type KeyFilter = {
 /** `next` is null on the last page. */
 export type KeyPage = {
   readonly keys: readonly (KeyInfo & { readonly node: string })[];
+  /** How many more the user may not read. */
+  readonly denied: number;
   readonly next: string | null;
 };
 export type ValuePage = {
@@ -235,13 +245,18 @@ export type JsonValue = {
   readonly bytes: number;
   readonly text: string | null;
 };
-export type JsonChild = JsonValue & { readonly step: string | number };
+export type JsonChild = JsonValue & {
+  readonly step: string | number;
+  readonly neighbours?: Neighbours;
+};
 /** Some of the `count` children of an array or object, or the text of another value. */
 export type DocumentPage = {
   readonly type: string;
   readonly count: number;
   readonly text: string | null;
   readonly children: readonly JsonChild[];
+  /** On the first page of an element of the outermost array, if it may be changed: its digest. */
+  readonly digest: string | null;
   readonly next: string | null;
 };
 
@@ -306,10 +321,12 @@ export type Api = {
   /** The number of keys in each database. */
   prefixes: [
     { database: number },
-    { lines: Pick<KeyLine, "name" | "pattern" | "figure">[]; hint: string; next: null },
+    { lines: Pick<KeyLine, "name" | "pattern" | "figure" | "exact">[]; hint: string; next: null },
   ];
   databases: [object, number[]];
   keys: [KeyFilter & { cursor: string }, KeyPage];
+  /** What PTTL says of each key. */
+  expiries: [{ database: number; ids: readonly string[] }, number[]];
   /** Each goes through some of the keys, and says how many matched. */
   count: [KeyFilter & { cursor: string }, { count: number; next: string | null }];
   delete: [
@@ -322,7 +339,7 @@ export type Api = {
     ValuePage & { type: string; ttlMs: number; name: string; node: string },
   ];
   /** A row in full. */
-  row: [Place & { reference: string }, { row: string[]; part: string | null }];
+  row: [Place & { reference: string }, { row: string[]; part: string | null; note?: string }];
   /** Only a renaming has an answer. */
   change: [Place & KeyChange, Key | null];
   create: [{ name: string; database?: number } & NewPart, Key];

@@ -83,7 +83,7 @@ export async function seriesPage(ask: Ask, cursor: string): Promise<ValuePage> {
   const listed = itemsOf(await ask("TS.REVRANGE", "-", to, "COUNT", LISTED_SAMPLES + 1)).map(
     (row) => {
       const [time, value] = itemsOf(row);
-      return [String(numberOf(time)), String(valueOf(value))];
+      return [stringOf(time), String(valueOf(value))];
     },
   );
   const rows = listed.slice(0, LISTED_SAMPLES);

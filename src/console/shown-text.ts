@@ -1,13 +1,16 @@
 /** Stored bytes as the page shows them, with the escapes of `escapes.ts`, and the way back. */
 import { fromBinary, toBinary } from "../base/bytes.ts";
-import { escaped, oneLine, visible } from "./escapes.ts";
+import { escaped, oneLine, unescaped, visible } from "./escapes.ts";
 
 export const SHOWN_BYTES = 1024;
 export const NOT_TEXT: RegExp = /[\ufffd\x00-\x08\x0e-\x1f]/;
 
 /** How a character beyond ASCII begins in UTF-8. */
 const LEAD = /^[\xc2-\xf4][\x80-\xbf]/;
-const ESCAPE = /\\x([\da-fA-F]{2})/g;
+const BYTE = String.raw`\\x[\da-fA-F]{2}`;
+/** In a pattern's brackets: a range with its two ends, or else one byte. */
+const CLASS_ITEM = new RegExp(String.raw`(${BYTE}|[^\]\\])-(${BYTE}|.)|${BYTE}|\\.|[^\]]`, "gs");
+const PATTERN_PART = new RegExp(String.raw`(\[\^?)((?:${CLASS_ITEM.source})*)|${BYTE}|\\.`, "gs");
 
 /** At most `limit` bytes, and fewer if the cut would fall into a character of UTF-8. */
 export function headOf(bytes: Buffer, limit: number): Buffer {
@@ -34,8 +37,7 @@ export function shownLine(bytes: Buffer, limit: number = SHOWN_BYTES): string {
 
 /** The bytes that a visitor means by a text as the page shows it. */
 export function bytesShown(text: string): Buffer {
-  const byte = (_: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
-  return Buffer.from(toBinary(text).replace(ESCAPE, byte), "latin1");
+  return Buffer.from(unescaped(toBinary(text)), "latin1");
 }
 
 /** The pattern that matches exactly this shown text. */
@@ -43,10 +45,26 @@ export function literal(text: string): string {
   return text.replace(/\\(?!x[\da-fA-F]{2})|[*?[\]]/g, "\\$&");
 }
 
-/** A pattern for SCAN, as a binary string, in which each `\xNN` matches that byte. */
+function quotedByte(part: string): string {
+  const byte = unescaped(part);
+  return byte === part ? part : `\\${byte}`;
+}
+
+/** A quoted byte cannot begin a range, so this lists the bytes. Servers order them as signed. */
+function spelledOut(from: string, to: string): string {
+  const ends = [from, to].map((end) => (unescaped(end).charCodeAt(0) << 24) >> 24);
+  let bytes = "";
+  for (let n = Math.min(...ends); n <= Math.max(...ends); n++)
+    bytes += `\\${String.fromCharCode(n & 0xff)}`;
+  return bytes;
+}
+
+/** A pattern for the server, as a binary string, in which each `\xNN` stands for that byte. */
 export function globOf(pattern: string): string {
-  return toBinary(pattern).replace(/\\(?:x([\da-fA-F]{2})|.)/gs, (quoted, hex?: string) =>
-    hex === undefined ? quoted : `\\${String.fromCharCode(Number.parseInt(hex, 16))}`,
+  const itemOf = (item: string, from?: string, to?: string): string =>
+    from === undefined ? quotedByte(item) : spelledOut(from, to!);
+  return toBinary(pattern).replace(PATTERN_PART, (part, opening?: string, items?: string) =>
+    opening === undefined ? quotedByte(part) : opening + items!.replace(CLASS_ITEM, itemOf),
   );
 }
 

@@ -4,7 +4,7 @@ import type { Peers } from "../client/peers.ts";
 import type { ServerReply } from "../client/reply-reader.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../client/reply-values.ts";
 import { counted, grouped } from "../tool/wording.ts";
-import { Denial, STATUS, type ValuePage } from "./picture.ts";
+import { Denial, FETCHED_BYTES_MAX, STATUS, type ValuePage } from "./picture.ts";
 import { shown } from "./shown-text.ts";
 
 type Ask = (command: string, ...words: Word[]) => Promise<ServerReply>;
@@ -50,7 +50,12 @@ const TOP_K: Kind = {
     const items = itemsOf(await ask("TOPK.LIST", "WITHCOUNT"));
     return items.flatMap((item, n) =>
       n % 2 === 0
-        ? [[`${1 + n / 2}. ${shown(bytesOf(item))}`, grouped(numberOf(items[n + 1]))]]
+        ? [
+            [
+              `${1 + n / 2}. ${shown(bytesOf(item), FETCHED_BYTES_MAX)}`,
+              grouped(numberOf(items[n + 1])),
+            ],
+          ]
         : [],
     );
   },
@@ -65,9 +70,7 @@ const T_DIGEST: Kind = {
     const values = await ask("TDIGEST.QUANTILE", 0, ...PERCENTILES.map((p) => p / 100), 1);
     const names = ["Minimum", ...PERCENTILES.map((p) => `${p}th percentile`), "Maximum"];
     return itemsOf(values).flatMap((value, n) =>
-      stringOf(value) === "nan"
-        ? []
-        : [[names[n]!, String(Number(numberOf(value).toPrecision(10)))]],
+      stringOf(value) === "nan" ? [] : [[names[n]!, String(Number(stringOf(value)))]],
     );
   },
   label: "Number",
@@ -103,7 +106,7 @@ export async function sketchPage(
   const info = mapOf(await ask(kind.info));
   const textOf = (value: ServerReply): string =>
     value.mark === ":"
-      ? grouped(numberOf(value))
+      ? grouped(BigInt(stringOf(value)))
       : value.mark === "nil"
         ? "none"
         : String(numberOf(value));

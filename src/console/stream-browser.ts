@@ -5,7 +5,6 @@ import type { PendingPage, StreamGroup } from "./picture.ts";
 import { shownLine } from "./shown-text.ts";
 
 const PAGE = 100;
-const GROUPS_MAX = 500;
 
 export async function streamGroups(
   peers: Peers,
@@ -13,17 +12,14 @@ export async function streamGroups(
   key: Buffer,
 ): Promise<StreamGroup[]> {
   const groups = itemsOf(await peers.call(address, "XINFO", "GROUPS", key));
-  return groups
-    .slice(0, GROUPS_MAX)
-    .map(mapOf)
-    .map((info) => ({
-      id: bytesOf(info.get("name")).toString("base64"),
-      name: shownLine(bytesOf(info.get("name"))),
-      consumers: numberOf(info.get("consumers")),
-      pending: numberOf(info.get("pending")),
-      lastDelivered: stringOf(info.get("last-delivered-id")),
-      lag: info.get("lag")?.mark === ":" ? numberOf(info.get("lag")) : null,
-    }));
+  return groups.map(mapOf).map((info) => ({
+    id: bytesOf(info.get("name")).toString("base64"),
+    name: shownLine(bytesOf(info.get("name"))),
+    consumers: numberOf(info.get("consumers")),
+    pending: numberOf(info.get("pending")),
+    lastDelivered: stringOf(info.get("last-delivered-id")),
+    lag: info.get("lag")?.mark === ":" ? numberOf(info.get("lag")) : null,
+  }));
 }
 
 /** The cursor is the id of the last entry so far. */

@@ -24,5 +24,6 @@ test("each format reads its numbers", () => {
 test("an embedding looks like floats, and other bytes do not", () => {
   assert.ok(looksLikeFloats(bytesOf(Float32Array.from({ length: 8 }, (_, i) => Math.sin(i)))));
   assert.ok(!looksLikeFloats(new Uint8Array(64)));
+  assert.ok(!looksLikeFloats(new Uint8Array(64).fill(0x40, 63)), "a bitmap with one bit");
   assert.ok(!looksLikeFloats(Uint8Array.from({ length: 64 }, (_, i) => i)));
 });

@@ -40,9 +40,10 @@ export function numbersOf(bytes: Uint8Array, format: string): number[] {
   return Array.from({ length: bytes.length / width }, (_, i) => read(view, i * width));
 }
 
-/** True if the bytes are 32-bit floats of the sizes that embeddings have. Other data seldom is. */
+/** True if the bytes are 32-bit floats as in an embedding: of usual sizes, and mostly not zero. */
 export function looksLikeFloats(bytes: Uint8Array): boolean {
   if (bytes.length < 32 || bytes.length % 4 !== 0) return false;
   const sizes = [...new Float32Array(Uint8Array.from(bytes).buffer)].map(Math.abs);
-  return sizes.some((x) => x > 0) && sizes.every((x) => x === 0 || (x > 1e-12 && x < 1e4));
+  const filled = sizes.filter((x) => x !== 0);
+  return filled.length > sizes.length / 2 && filled.every((x) => x > 1e-12 && x < 1e4);
 }

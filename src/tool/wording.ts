@@ -1,8 +1,8 @@
 /** Numbers and tables as people read them. The console's page uses these too. */
 
 /** 83,400 */
-export function grouped(n: number): string {
-  return String(Math.round(n)).replace(/\B(?=(\d{3})+$)/g, ",");
+export function grouped(n: number | bigint): string {
+  return String(typeof n === "bigint" ? n : Math.round(n)).replace(/\B(?=(\d{3})+$)/g, ",");
 }
 
 /** "1 slot", "1,386 slots" */

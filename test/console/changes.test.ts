@@ -164,6 +164,8 @@ describe("the console under changes", needs("chromium"), () => {
     const [primary, other] = await writerFirst(await startTrio(t, { threads: 1 }));
     const { page, view } = await visit(t, browser, other.port);
     await eventually(async () => (await view()).nodes.some((node) => node.isUp && node.isPrimary));
+    // The test has one connection to each member.
+    await eventually(async () => (await view()).nodes.every(({ clients }) => clients === 1));
     await primary.kill();
     await event(page, new RegExp(`Failover${primary.id} → `));
   });

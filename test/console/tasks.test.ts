@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, type TestContext, test } from "node:test";
 import type { Browser, Page } from "playwright-core";
 import { CHANGED } from "../../src/console/picture.ts";
+import { shownLine } from "../../src/console/shown-text.ts";
 import { startServer } from "../../src/entries/testing.ts";
 import { eventually } from "../client/load.ts";
 import { needs } from "../support/environment.ts";
@@ -139,7 +140,7 @@ describe("daily tasks in the console", needs("chromium"), () => {
     assert.equal(call("ARGET ring 0"), "c");
   });
 
-  test("renaming starts from the old name only if the input holds it exactly", async (t) => {
+  test("renaming starts from the whole old name, with its escapes", async (t) => {
     const names = ["a:Très", "b:\x00\x05", "c:two\nlines", `d:${"x".repeat(2000)}`];
     const lines = names.map((name) => `SET ${name} value-${name[0]}`);
     const { page } = await visit(t, "Keys", lines, "--allow-writes");
@@ -147,7 +148,10 @@ describe("daily tasks in the console", needs("chromium"), () => {
       await page.locator("table.keys button").nth(n).click();
       await page.getByText(`value-${name[0]}`).waitFor();
       await button(page, "Rename…").click();
-      assert.equal(await page.getByLabel("New name").inputValue(), n === 0 ? name : "");
+      assert.equal(
+        await page.getByLabel("New name").inputValue(),
+        shownLine(Buffer.from(name), 2002),
+      );
     }
   });
 

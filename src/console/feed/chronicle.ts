@@ -29,8 +29,6 @@ import { shownLine } from "../shown-text.ts";
 const ENTRIES_MAX = 60;
 /** Moves between two nodes with less than this between them are one entry. */
 const SAME_MOVE_MS = 30_000;
-/** Longer than between two looks at the slots. */
-const RUNNING_MS = 7000;
 /** A failover's story begins no earlier than this before its end. */
 const STORY_MS = 300_000;
 /** The console stops pinging a failed node, and some nodes learn of the failure this much later. */
@@ -48,7 +46,8 @@ const SETTINGS = [
   "cluster-node-timeout",
   "min-replicas-to-write",
 ];
-const OWN_CALLS = /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync|reset)$/i;
+const OWN_CALLS =
+  /^(cluster|info|command|latency|hotkeys|events|config|slowlog|psync|replconf|reset)$/i;
 /** What the nodes of a cluster ask each other, such as FT._PART. */
 const BETWEEN_NODES = /^(?:ft|ts)\._(?!list)/i;
 const TOOK_OVER = /taken over from (\w+) in epoch (\d+)/;
@@ -60,6 +59,8 @@ const FAILURE = /does not answer|has failed|has ended/;
 export class Chronicle {
   readonly #entries = new Map<string, Happening>();
   readonly #moves = new Map<string, { key: string; slots: number; lastMs: number }>();
+  /** The ways on which slots have moved between the last two views. */
+  readonly #movedLately = new Set<string>();
   readonly #settings = new Map<string, Fields>();
   /** By id, the Unix time at which a node's last silence began, and the last time that it held. */
   readonly #silences = new Map<string, { fromMs: number; toMs: number }>();
@@ -76,13 +77,15 @@ export class Chronicle {
   }
 
   /** An entry replaces an earlier one with the same key. */
-  add(title: string, detail: string, key = `${title} ${unixMs()}`): void {
+  add(title: string, detail: string, key = `${title} ${unixMs()}`, atMs: number = unixMs()): void {
     if (this.#entries.get(key)?.steps === undefined)
-      this.#entries.set(key, { unixMs: unixMs(), title, detail });
+      this.#entries.set(key, { unixMs: atMs, title, detail });
   }
 
   compare(before: View, now: View): void {
-    const promoted = new Set<string>();
+    /** By id, the primary that each has replaced. */
+    const promoted = new Map<string, string | null>();
+    this.#movedLately.clear();
     for (const node of now.members) {
       const old = memberById(before, node.id);
       const role = isPrimary(node)
@@ -95,7 +98,7 @@ export class Chronicle {
       else if (old.info["run_id"] !== node.info["run_id"])
         this.add(`${node.name} was restarted`, role);
       if (old === undefined || isPrimary(old) || !isPrimary(node) || !isUp(node)) continue;
-      promoted.add(node.id);
+      promoted.set(node.id, old.primaryId);
       // In a quorum, owning a scope makes a member a primary too. `QuorumFeed` tells them apart.
       if ("quorum_state" in node.info) continue;
       const from = memberById(before, old.primaryId)?.name ?? "no primary";
@@ -112,7 +115,7 @@ export class Chronicle {
       if (memberById(now, id) === undefined) this.add(`${name} left`, "");
     now.owners.forEach((to, slot) => {
       const from = before.owners[slot];
-      if (from && to && from.id !== to.id && !promoted.has(to.id))
+      if (from && to && from.id !== to.id && promoted.get(to.id) !== from.id)
         this.#moved(`${from.name} → ${to.name}`);
     });
   }
@@ -124,13 +127,14 @@ export class Chronicle {
         ? known
         : { key: `${way} ${unixMs()}`, slots: 0 };
     this.#moves.set(way, { key, slots: slots + 1, lastMs: unixMs() });
+    this.#movedLately.add(way);
     this.add(`${counted(slots + 1, "slot")} moved`, way, key);
   }
 
-  /** Moves that have ended slots in the last seconds. */
+  /** Moves that have ended slots since the view before. */
   recentMoves(): { title: string; detail: string }[] {
     return [...this.#moves]
-      .filter(([, { lastMs, slots }]) => slots > 1 && unixMs() - lastMs < RUNNING_MS)
+      .filter(([way, { slots }]) => slots > 1 && this.#movedLately.has(way))
       .map(([title, { slots }]) => ({ title, detail: `${counted(slots, "slot")} so far` }));
   }
 

@@ -3,11 +3,10 @@
  * by slot, so a part of a pass is no fair sample: its counts are shown as they are, never scaled
  * up.
  */
-import { slotsText } from "../../base/slot-ranges.ts";
 import type { Peers } from "../../client/peers.ts";
 import { bytesOf, itemsOf, mapOf, numberOf, stringOf } from "../../client/reply-values.ts";
 import { tagOf } from "../../tool/cluster/slot-loads.ts";
-import { amount, duration, size, sum } from "../../tool/wording.ts";
+import { amount, counted, duration, grouped, size, sum } from "../../tool/wording.ts";
 import { describeKey, keyInfo } from "../key-browser.ts";
 import { PREFIXES, prefixOf } from "../key-list.ts";
 import type { OwnClients } from "../own-clients.ts";
@@ -23,6 +22,7 @@ type Group = { keys: number; bytes: number };
 
 /** The counts of one pass over a shard. */
 class Tally {
+  /** All that the node has shown, also the copies that another member lists. */
   keys = 0;
   readonly groups: Record<Grouping, Map<string, Group>> = {
     tags: new Map(),
@@ -32,7 +32,6 @@ class Tally {
 
   add({ name, bytes, ttlMs }: KeyInfo): void {
     const prefix = prefixOf(name);
-    this.keys++;
     count(this.groups.tags, tagOf(name), bytes);
     count(this.groups.prefixes, prefix, bytes);
     if (ttlMs < 0) count(this.groups.lasting, prefix, bytes);
@@ -58,33 +57,38 @@ export class KeySample {
   #running = new Tally();
   #address = "";
   #cursor = "0";
-  #slots = "";
+  #share = "";
 
-  /** Counts of other slots than the shard has now would count a moved key twice. */
-  follow(slots: readonly number[]): void {
-    const text = slotsText(slots);
-    if (text === this.#slots) return;
-    this.#slots = text;
+  /** `share` names the node's slots or scopes. Counts of earlier ones would count a key twice. */
+  follow(share: string): void {
+    if (share === this.#share) return;
+    this.#share = share;
     this.#cursor = "0";
     this.tally = new Tally();
   }
 
   /** `suspects` are keys that may be big. They are measured out of turn. */
-  async step(peers: Peers, address: string, suspects: readonly Buffer[]): Promise<void> {
+  async step(
+    peers: Peers,
+    address: string,
+    suspects: readonly Buffer[],
+    lists: (key: Buffer) => boolean,
+  ): Promise<void> {
     if (address !== this.#address) this.#cursor = "0";
     if (this.#cursor === "0") this.#running = new Tally();
     this.#address = address;
     const [next, names] = itemsOf(
       await peers.call(address, "SCAN", this.#cursor, "COUNT", KEYS_PER_STEP),
     );
-    const found = await keyInfo(peers, address, itemsOf(names).map(bytesOf));
+    const keys = itemsOf(names).map(bytesOf);
+    const listed = keys.filter(lists);
+    const found = (await keyInfo(peers, address, listed)).infos;
+    this.#running.keys += found.length + keys.length - listed.length;
     for (const info of found) this.#running.add(info);
     this.#cursor = stringOf(next);
     if (this.#cursor === "0" || this.#running.keys > this.tally.keys) this.tally = this.#running;
-    const again = await keyInfo(peers, address, [
-      ...this.biggest.map(({ id }) => Buffer.from(id, "base64")),
-      ...suspects,
-    ]);
+    const earlier = this.biggest.map(({ id }) => Buffer.from(id, "base64"));
+    const again = (await keyInfo(peers, address, [...earlier, ...suspects].filter(lists))).infos;
     const top = [...new Map([...again, ...found].map((info) => [info.id, info])).values()]
       .sort((a, b) => b.bytes - a.bytes)
       .slice(0, LINES);
@@ -141,14 +145,21 @@ function keyLine(id: string, name: string): Pick<KeyLine, "id" | "name" | "patte
 }
 
 export function hotLines(keys: readonly (HotKey & { hue: number; node: string })[]): KeyLine[] {
-  return keys
-    .toSorted((a, b) => b.rate - a.rate)
+  const byKey = Map.groupBy(keys, ({ isCalls, key }) => `${isCalls} ${key.toString("base64")}`);
+  return [...byKey.values()]
+    .map((parts) => ({
+      ...parts[0]!,
+      node: parts.map(({ node }) => node).join(" and "),
+      rate: sum(parts, ({ rate }) => rate),
+    }))
+    .sort((a, b) => b.rate - a.rate)
     .slice(0, LINES)
     .map(({ key, hue, node, rate, isCalls, spanMs }) => ({
       ...keyLine(key.toString("base64"), shownLine(key)),
       hue,
       what: `${node}, last ${duration(spanMs)}`,
       figure: `${isCalls ? amount(rate) : duration(rate / 1000)}/s`,
+      exact: `about ${counted(Math.round(rate), isCalls ? "call" : "microsecond")} a second`,
     }));
 }
 
@@ -170,6 +181,7 @@ function groupLines(shards: readonly SampledShard[], by: Grouping, limit: number
       hue,
       what: size(bytes),
       figure: amount(keys),
+      exact: grouped(keys),
       pattern: `${by === "tags" ? "*" : ""}${literal(name)}*`,
     }));
 }
@@ -187,6 +199,7 @@ export function keyLists(
       hue,
       what,
       figure: size(bytes),
+      exact: counted(bytes, "byte"),
     }));
   const total = sum(shards, ({ keys }) => keys);
   return {

@@ -7,11 +7,12 @@ import {
   type Member,
   type View,
 } from "../../client/cluster-view.ts";
-import { pairsOf } from "../../client/reply-values.ts";
+import type { Peers } from "../../client/peers.ts";
+import { checked, pairsOf, stringOf } from "../../client/reply-values.ts";
 import { stateOf } from "../../tool/cluster/findings.ts";
 import { sum } from "../../tool/wording.ts";
 import type { OwnClients } from "../own-clients.ts";
-import type { NodeCard, Picture } from "../picture.ts";
+import type { Moment, NodeCard, Pace, Picture } from "../picture.ts";
 import type { PaceMeter } from "./pace-meter.ts";
 
 const UNKNOWN = {
@@ -25,7 +26,46 @@ const UNKNOWN = {
   p99: null,
 } as const;
 
-type TrackedOf = (node: Member) => { readonly hue: number; readonly meter: PaceMeter };
+type TrackedOf = (node: Member) => {
+  readonly hue: number;
+  readonly meter: PaceMeter;
+  /** See `linksAmongClients`. */
+  readonly links: number;
+};
+
+/** How many of a node's `connected_clients` are replication links. */
+export async function linksAmongClients(
+  peers: Peers,
+  node: Member,
+  hasScopes: boolean,
+): Promise<number> {
+  if (!hasScopes) return Number(node.info["master_link_status"] === "up");
+  // INFO leaves out only the followers of the primary, and not those of a scope.
+  const requests = ["master", "replica"].map((type) => ["CLIENT", "LIST", "TYPE", type]);
+  const lists = (await peers.send(node.address, requests)).map(checked).map(stringOf);
+  const links = lists.join("\n").split("\n").filter(Boolean).length;
+  return Math.max(0, links - figure(node, "connected_slaves"));
+}
+
+/** A shard's calls are those of all its nodes, and its latency is that of the slowest. */
+export function shardPaces(cards: readonly NodeCard[]): Moment["paces"] {
+  const shards = Map.groupBy(
+    cards.filter((card) => card.isUp),
+    ({ hue }) => hue,
+  );
+  const paces = [...shards].map(([hue, nodes]) => {
+    const [calls, p99s] = [
+      nodes.flatMap((one) => one.calls ?? []),
+      nodes.flatMap((one) => one.p99 ?? []),
+    ];
+    const pace: Pace = {
+      calls: calls.length === 0 ? null : sum(calls, Number),
+      p99: p99s.length === 0 ? null : Math.max(...p99s),
+    };
+    return [hue, pace];
+  });
+  return Object.fromEntries(paces);
+}
 
 function processClients(node: Member): number {
   const threads = Object.entries(node.info).filter(([name]) => /^thread\d+$/.test(name));
@@ -35,7 +75,7 @@ function processClients(node: Member): number {
 
 /** Of shard owners, the first also stands for the plain port, as it does in the slow log. */
 export function nodeCard(view: View, node: Member, of: TrackedOf, own: OwnClients): NodeCard {
-  const { hue, meter } = of(node);
+  const { hue, links, meter } = of(node);
   const card = {
     id: node.id,
     name: node.name,
@@ -64,7 +104,7 @@ export function nodeCard(view: View, node: Member, of: TrackedOf, own: OwnClient
     expiring: keyCount(node, "expires"),
     memory: figure(node, "used_memory"),
     maxmemory: figure(node, "maxmemory") / (1 + others.length),
-    clients: Math.max(0, clients),
+    clients: Math.max(0, clients - links),
     waiting: figure(node, "blocked_clients"),
     calls: isFirstOwner && meter.calls !== null ? Math.max(meter.calls, rest) : meter.calls,
     p99: meter.p99,

@@ -1,8 +1,16 @@
 /** A node's calls a second and their 99th percentile, from the change in its counters. */
-import type { Member } from "../../client/cluster-view.ts";
+import { isPrimary, type Member } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
 import type { ServerReply } from "../../client/reply-reader.ts";
-import { checked, infoOf, mapOf, numberOf, pairsOf } from "../../client/reply-values.ts";
+import {
+  checked,
+  infoOf,
+  itemsOf,
+  mapOf,
+  numberOf,
+  pairsOf,
+  stringOf,
+} from "../../client/reply-values.ts";
 import { realTime } from "../../env/real-time.ts";
 import { sum } from "../../tool/wording.ts";
 import type { Extent, OwnClients } from "../own-clients.ts";
@@ -15,6 +23,12 @@ import type { Figure } from "../picture.ts";
 const HOUSEKEEPING =
   /\||^(info|ping|auth|hello|reset|command|replconf|psync|readonly|(ft|ts)\._.*)$/i;
 
+/** What a primary sends its replicas besides writes. */
+const REPLICATED = ["multi", "exec", "select", "publish", "spublish"];
+
+/** A number of calls, or else the commands all of whose calls are taken for such. */
+type Replayed = number | ReadonlySet<string>;
+
 /** Turns the counters of commands into the calls a second that clients have made. */
 class CallRate {
   perSecond: Figure = null;
@@ -26,9 +40,10 @@ class CallRate {
   #counts = new Map<string, { all: number; foreign: number }>();
 
   /** `replayed` of the calls have repeated the writes of another process. */
-  update(calls: [string, number][], ownOf: (command: string) => number, replayed: number): void {
+  update(calls: [string, number][], ownOf: (command: string) => number, replayed: Replayed): void {
     const [ms, before] = [realTime.nowMs(), this.#counts];
-    let added = -Math.max(0, replayed - this.#replayed);
+    const replays = typeof replayed === "number" ? replayed : 0;
+    let added = -Math.max(0, replays - this.#replayed);
     this.#counts = new Map();
     this.used.clear();
     // After a reset, a command is not listed until its next call.
@@ -41,14 +56,14 @@ class CallRate {
       const isAnew = this.#lastMs === null || all < (old?.all ?? 0);
       const base = isAnew ? foreign : (old?.foreign ?? 0);
       this.#counts.set(command, { all, foreign: Math.max(base, foreign) });
-      if (foreign <= base) continue;
+      if (foreign <= base || (typeof replayed !== "number" && replayed.has(command))) continue;
       added += foreign - base;
       this.used.add(command);
     }
     if (this.#lastMs !== null)
       this.perSecond = Math.max(0, Math.round((1000 * added) / (ms - this.#lastMs)));
     this.#lastMs = ms;
-    this.#replayed = replayed;
+    this.#replayed = replays;
   }
 }
 
@@ -57,6 +72,7 @@ export class PaceMeter {
   /** Differs from `calls` for a shard owner, whose port is one of several. */
   processCalls: Figure = null;
   p99: Figure = null;
+  #replicated: ReadonlySet<string> | null = null;
   readonly #port = new CallRate();
   readonly #process = new CallRate();
   /** By command: its calls by the upper bound of their microseconds. */
@@ -71,7 +87,10 @@ export class PaceMeter {
       ["LATENCY", "HISTOGRAM"],
     ]);
     const info = infoOf(checked(stats!));
-    const replayed = Number(info["replay_commands"] ?? 0);
+    const replayed =
+      "replay_commands" in info || isPrimary(node)
+        ? Number(info["replay_commands"] ?? 0)
+        : await this.#replicatedCommands(peers, node);
     const calls = Object.entries(info)
       .filter(([name]) => name.startsWith("cmdstat_"))
       .map(([name, text]): [string, number] => [
@@ -91,8 +110,19 @@ export class PaceMeter {
     this.processCalls = this.#process.perSecond;
     const now = new Map(timed.map(([name, entry]) => [name, bucketsOf(entry)]));
     const before = this.#histograms ?? now;
-    this.p99 = percentileMs(this.#merged(before), this.#merged(now));
+    // The histograms also hold the replayed writes.
+    if (this.processCalls) this.p99 = percentileMs(this.#merged(before), this.#merged(now));
     this.#histograms = now;
+  }
+
+  /** A replica of Redis or Valkey counts its primary's writes like a client's calls. */
+  async #replicatedCommands(peers: Peers, { address }: Member): Promise<ReadonlySet<string>> {
+    if (this.#replicated === null) {
+      const writes = await peers.call(address, "COMMAND", "LIST", "FILTERBY", "ACLCAT", "write");
+      const names = itemsOf(writes).map((name) => stringOf(name).toLowerCase());
+      this.#replicated = new Set([...names, ...REPLICATED]);
+    }
+    return this.#replicated;
   }
 
   #merged(histograms: ReadonlyMap<string, Map<number, number>>): Map<number, number> {

@@ -1,5 +1,11 @@
 /** Who writes what in a quorum, and why that has changed. */
-import { isUp, type Member, productOf, type View } from "../../client/cluster-view.ts";
+import {
+  isUp,
+  livePrimaries,
+  type Member,
+  productOf,
+  type View,
+} from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
 import { type Fields, fieldsOf, itemsOf } from "../../client/reply-values.ts";
 import { grouped, size } from "../../tool/wording.ts";
@@ -25,8 +31,31 @@ function newest(groups: readonly Group[]): Group[] {
 
 export class QuorumFeed {
   scopes: Group[] = [];
+  primary: Group | null = null;
+  /** The members that copy every scope. */
+  readonly #followingAll = new Set<string>();
   /** By prefix, the last row that had an owner, with the epoch in which that was first seen. */
   readonly #owned = new Map<string | undefined, Group>();
+
+  async readFollowing(peers: Peers, { address, id }: Member): Promise<void> {
+    const told = fieldsOf(await peers.ask(address, "CONFIG", "GET", "scope-follow"));
+    if (told["scope-follow"] === "all") this.#followingAll.add(id);
+    else this.#followingAll.delete(id);
+  }
+
+  /** Whether one of these members is known to hold a copy of every key. */
+  isWholeOn(members: readonly Member[]): boolean {
+    return this.scopes.length === 0 || members.some(({ id }) => this.#followingAll.has(id));
+  }
+
+  /** The silent members whose keys may be missing on the primary that lists them instead. */
+  silentWriters(view: View): Member[] {
+    if (this.isWholeOn(livePrimaries(view).slice(0, 1))) return [];
+    const writers = [...this.#owned.values(), ...this.scopes].map(
+      ({ owner, writer }) => owner || writer,
+    );
+    return view.members.filter((node) => !isUp(node) && writers.includes(node.name));
+  }
 
   /** Returns the running moves of scopes. */
   async read(peers: Peers, view: View, chronicle: Chronicle): Promise<Picture["moves"]> {
@@ -44,6 +73,7 @@ export class QuorumFeed {
         owner: info["quorum_primary"]!,
         epoch: info["quorum_epoch"]!,
       }));
+    this.primary = newest(primaries)[0] ?? null;
     for (const group of [...newest(primaries), ...this.scopes]) {
       const old = this.#owned.get(group["prefix"]);
       if (old?.["owner"] === group["owner"]) {
@@ -53,9 +83,15 @@ export class QuorumFeed {
         continue;
       }
       if (!group["owner"] || Number(group["epoch"]) <= Number(old?.["epoch"])) continue;
-      if (old !== undefined) {
-        const title = titleOf(old, group, await askAll("EVENTS", "GET", "-1"));
-        chronicle.add(title, `${old["owner"]} → ${group["owner"]}, in epoch ${group["epoch"]}`);
+      // A fallback tells of a change from before the first look.
+      const before =
+        old ?? (group["state"] === "fallback" ? { owner: group["writer"]!, epoch: "0" } : null);
+      if (before !== null) {
+        const election = electionOf(before, group, await askAll("EVENTS", "GET", "-1"));
+        const title = titleOf(before, group, election?.["text"]);
+        const detail = `${before["owner"]} → ${group["owner"]}, in epoch ${group["epoch"]}`;
+        const atMs = old === undefined && election ? Number(election["unix-ms"]) : undefined;
+        chronicle.add(title, detail, `${group["prefix"]} ${group["epoch"]}`, atMs);
       }
       this.#owned.set(group["prefix"], group);
     }
@@ -70,14 +106,20 @@ export class QuorumFeed {
   }
 }
 
-/** Only the event of the election says whether a change was planned. */
-function titleOf(old: Group, { prefix, owner, epoch }: Group, events: readonly Fields[]): string {
+/** The event of the last election between two states of a group. */
+function electionOf(old: Group, now: Group, events: readonly Fields[]): Fields | undefined {
+  const { prefix } = now;
   const start = `${prefix === undefined ? "Quorum" : `Scope '${prefix}'`}: elected in epoch `;
-  const election = events
-    .map(({ text = "" }) => (text.startsWith(start) ? text.slice(start.length) : ""))
-    .filter((text) => Number.parseInt(text, 10) > Number(old["epoch"]))
-    .filter((text) => Number.parseInt(text, 10) <= Number(epoch))
-    .sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))[0];
+  const epochOf = ({ text = "" }: Fields): number =>
+    text.startsWith(start) ? Number.parseInt(text.slice(start.length), 10) : Number.NaN;
+  return events
+    .filter((event) => epochOf(event) > Number(old["epoch"]))
+    .filter((event) => epochOf(event) <= Number(now["epoch"]))
+    .sort((a, b) => epochOf(b) - epochOf(a))[0];
+}
+
+/** Only the event of the election says whether a change was planned. */
+function titleOf(old: Group, { prefix, owner }: Group, election: string | undefined): string {
   const isPlanned = election?.includes("planned hand-over");
   if (prefix === undefined)
     return election === undefined ? "New primary" : isPlanned ? "Hand-over" : "Failover";

@@ -1,9 +1,9 @@
 /** The slot map's data, and the findings that explain why one node carries more than the others. */
-import { isUp, livePrimaries, type Member, type View } from "../../client/cluster-view.ts";
+import { livePrimaries, type Member, memberById, type View } from "../../client/cluster-view.ts";
 import type { Peers } from "../../client/peers.ts";
 import { slotOf } from "../../client/routing/directory.ts";
 import { SLOTS } from "../../limits.ts";
-import { type Loads, readLoads, slotFiller } from "../../tool/cluster/slot-loads.ts";
+import { readLoads, slotFiller } from "../../tool/cluster/slot-loads.ts";
 import { amount, duration, size, sum } from "../../tool/wording.ts";
 import { type Figure, type Picture, SLOTS_PER_CELL, type SlotPicture } from "../picture.ts";
 import { literal, shownLine } from "../shown-text.ts";
@@ -17,7 +17,7 @@ const SKEW = 1.5;
 const PEAK_SHARE = 0.03;
 /** Below these totals nobody cares about the spread. */
 const WORTH_A_LOOK = { keys: 1000, memory: 1024 * 1024, calls: 100_000 };
-/** Cheap calls take little time in all, but a key with this many a second is worth a look. */
+/** Cheap calls take little time in all, but a slot with this many a second is worth a look. */
 const HOT_CALLS = 1000;
 const CARRIES = {
   keys: "holds % of all keys",
@@ -55,6 +55,7 @@ function skewFinding(
   column: Float64Array,
   slot: number,
   filler: Filler | null,
+  helpers: readonly Member[],
 ): Picture["findings"] {
   const owners = view.members.filter(({ slots }) => slots.length > 0);
   const loadOf = (node: Member): number => sum(node.slots, (each) => column[each]!);
@@ -62,7 +63,8 @@ function skewFinding(
   const node = owners.reduce((a, b) => (loadOf(b) > loadOf(a) ? b : a));
   const mean = total / owners.length;
   if (owners.some(({ silence }) => silence !== null) || loadOf(node) < SKEW * mean) return [];
-  const what = `${node.name} ${CARRIES[by].replace("%", `${Math.round((100 * loadOf(node)) / total)} %`)}.`;
+  const isHelped = by === "calls" && helpers.some(({ primaryId }) => primaryId === node.id);
+  const what = `${isHelped ? "The shard of " : ""}${node.name} ${CARRIES[by].replace("%", `${Math.round((100 * loadOf(node)) / total)} %`)}.`;
   if (view.owners[slot] !== node || column[slot]! < (loadOf(node) - mean) / 2) {
     // A rebalance by calls goes by the counters since the start, not by the last seconds.
     const mend = node.busPort > 0 &&
@@ -108,7 +110,34 @@ export class SlotHeat {
   findings: Picture["findings"] = [];
   /** The keys that fill the heaviest slots. */
   suspects: Buffer[] = [];
-  #last: { readonly loads: Loads; readonly view: View } | null = null;
+  /** By node, its microseconds for each slot at the last look; NaN for a slot of another shard. */
+  #counters = new Map<string, Float64Array>();
+
+  /**
+   * Each slot's microseconds since the last look, NaN if they are unknown, and its calls a second.
+   * No server counts calls by slot, so a node's calls are divided as its time is.
+   */
+  #work(
+    nodes: readonly { node: Member; counters: Float64Array }[],
+    callsOf: (node: Member) => number,
+  ): { usec: Float64Array; rates: Float64Array } {
+    const [usec, rates] = [new Float64Array(SLOTS).fill(Number.NaN), new Float64Array(SLOTS)];
+    const before = this.#counters;
+    this.#counters = new Map();
+    for (const { counters, node } of nodes) {
+      const [old, now] = [before.get(node.id), new Float64Array(SLOTS).fill(Number.NaN)];
+      for (const slot of node.slots) now[slot] = counters[slot]!;
+      this.#counters.set(node.id, now);
+      const compared = node.slots.filter((slot) => !Number.isNaN(old?.[slot] ?? Number.NaN));
+      const added = (slot: number): number => Math.max(0, now[slot]! - old![slot]!);
+      const callsPerUsec = callsOf(node) / (sum(compared, added) || 1);
+      for (const slot of compared) {
+        usec[slot] = (usec[slot] || 0) + added(slot);
+        rates[slot]! += added(slot) * callsPerUsec;
+      }
+    }
+    return { usec, rates };
+  }
 
   /** `bigKeys` correct the estimates of nodes that do not count memory by slot. */
   async read(
@@ -116,6 +145,7 @@ export class SlotHeat {
     view: View,
     bigKeys: readonly { slot: number; bytes: number }[],
     hot: readonly HotKey[],
+    callsOf: (node: Member) => number,
   ): Promise<void> {
     const loads = await readLoads(peers, livePrimaries(view));
     for (const node of loads.estimated) {
@@ -127,14 +157,23 @@ export class SlotHeat {
       for (const slot of node.slots) loads.memory[slot]! *= rest;
       for (const { slot, bytes } of own) loads.memory[slot]! += bytes;
     }
-    const last = this.#last;
-    this.#last = { loads, view };
+    // Replicas that serve calls, each with the slots of its primary.
+    const helpers = view.members
+      .filter((node) => node.silence === null && node.primaryId !== null && callsOf(node) > 0)
+      .map((node) => ({ ...node, slots: memberById(view, node.primaryId)?.slots ?? [] }));
+    const helped = helpers.map(async (node) => ({
+      node,
+      counters: (await readLoads(peers, [node])).calls,
+    }));
+    const { rates, usec } = this.#work(
+      [
+        ...livePrimaries(view).map((node) => ({ node, counters: loads.calls })),
+        ...(await Promise.all(helped)),
+      ],
+      callsOf,
+    );
     const isRead = (slot: number): boolean => view.owners[slot]?.silence === null;
-    // Each node has its own counters.
-    const isCompared = (slot: number): boolean => {
-      const old = last?.view.owners[slot];
-      return isRead(slot) && old !== undefined && isUp(old) && old.id === view.owners[slot]!.id;
-    };
+    const isCompared = (slot: number): boolean => !Number.isNaN(usec[slot]);
     const columns = new Map<By, Float64Array>([
       ["keys", loads.keys],
       ["memory", loads.memory],
@@ -142,9 +181,7 @@ export class SlotHeat {
     if (loads.uncounted.length === 0)
       columns.set(
         "calls",
-        loads.calls.map((usec, slot) =>
-          isCompared(slot) ? Math.max(0, usec - last!.loads.calls[slot]!) : 0,
-        ),
+        usec.map((each) => each || 0),
       );
     const next: Pick<SlotHeat, "heat" | "findings" | "suspects"> = {
       heat: {},
@@ -157,13 +194,11 @@ export class SlotHeat {
       const total = sum(cells, Number);
       const slot = column.indexOf(Math.max(...column));
       const owner = view.owners[slot];
-      const isHot =
-        by === "calls" &&
-        hot.some(({ isCalls, key, rate }) => isCalls && rate >= HOT_CALLS && slotOf(key) === slot);
+      const isHot = by === "calls" && rates[slot]! >= HOT_CALLS;
       if (total < (isHot ? 1 : WORTH_A_LOOK[by]) || owner === undefined) continue;
       const isPeak = column[slot]! > total * PEAK_SHARE;
       const filler = isPeak ? await fillerOf(peers, owner, slot, by, hot) : null;
-      next.findings = [...next.findings, ...skewFinding(view, by, column, slot, filler)];
+      next.findings = [...next.findings, ...skewFinding(view, by, column, slot, filler, helpers)];
       if (!isPeak) continue;
       const label = (filler ? `${shownLine(filler.name)}, ` : "") + WORDED[by](column[slot]!);
       next.heat[by] = { cells, peak: { slot, label } };

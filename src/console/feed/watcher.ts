@@ -2,6 +2,7 @@
  * Watches a deployment for one login, as any client could, and keeps the latest picture of it. Each
  * round asks a bounded amount of every node. A panel that fails says why, and the others go on.
  */
+import { slotsText } from "../../base/slot-ranges.ts";
 import { ConnectionError } from "../../client/client-errors.ts";
 import {
   isPrimary,
@@ -27,11 +28,12 @@ import {
 } from "../../tool/cluster/findings.ts";
 import { counted } from "../../tool/wording.ts";
 import { distinctIndexes, indexFindings, readIndexes } from "../index-browser.ts";
+import { keySources } from "../key-list.ts";
 import { OwnClients, OwnPeers } from "../own-clients.ts";
 import type { IndexCard, KeyLine, Moment, Panel, Picture } from "../picture.ts";
 import { Chronicle } from "./chronicle.ts";
 import { hotLines, KeySample, keyLists, readHotKeys } from "./key-sample.ts";
-import { nodeCard, withSilence } from "./node-cards.ts";
+import { linksAmongClients, nodeCard, shardPaces, withSilence } from "./node-cards.ts";
 import { PaceMeter } from "./pace-meter.ts";
 import { PULSE_MS, Pulse } from "./pulse.ts";
 import { QuorumFeed } from "./quorum-feed.ts";
@@ -63,6 +65,7 @@ type Tracked = {
   name: string;
   readonly meter: PaceMeter;
   readonly sample: KeySample;
+  links: number;
   movesAtomically?: boolean;
 };
 
@@ -216,11 +219,16 @@ export class Watcher {
       let tracked = this.#tracked.get(node.id);
       if (tracked === undefined) {
         const hue = this.#freeHue();
-        tracked = { hue, name: node.name, meter: new PaceMeter(), sample: new KeySample() };
+        tracked = {
+          hue,
+          name: node.name,
+          links: 0,
+          meter: new PaceMeter(),
+          sample: new KeySample(),
+        };
         this.#tracked.set(node.id, tracked);
       }
       tracked.hue = this.#tracked.get(node.primaryId ?? "")?.hue ?? tracked.hue;
-      tracked.sample.follow(node.slots);
       if (isUp(node)) tracked.name = node.name;
       else node.name = tracked.name;
     }
@@ -251,33 +259,26 @@ export class Watcher {
     this.#track(view);
     if (this.view !== null) this.chronicle.compare(this.view, view);
     this.view = view;
-    if (isSlow) await this.#askSeldom(view);
-    else if (this.#round < this.#quickUntil) await this.#askEvents(view);
-    await this.#askOften(view);
-    if (isSlow || this.#indexes.some(({ progress }) => progress !== null))
-      await this.#askIndexes(view);
-    const moving = new Map<number, string>();
+    if (isSlow) this.#forgetMissing();
     const moves: Picture["moves"][number][] = [];
-    await this.#panel("slots", [view], async () =>
-      moves.push(...(await this.#readSlotMoves(view, moving))),
-    );
     await this.#panel("events", [view], async () =>
       moves.push(...(await this.#quorum.read(this.#peers, view, this.chronicle))),
     );
-    const primaries = livePrimaries(view);
-    // Members with scopes copy each other's keys, so the fullest one stands for all.
-    const holders =
-      this.#quorum.scopes.length === 0
-        ? primaries
-        : [...primaries].sort((a, b) => keyCount(b) - keyCount(a)).slice(0, 1);
+    await this.#askOften(view);
+    if (isSlow) await this.#askSeldom(view);
+    else if (this.#round < this.#quickUntil) await this.#askEvents(view);
+    if (isSlow || this.#indexes.some(({ progress }) => progress !== null))
+      await this.#askIndexes(view);
+    const moving = new Map<number, string>();
+    await this.#panel("slots", [view], async () =>
+      moves.push(...(await this.#readSlotMoves(view, moving))),
+    );
     // In the order of the colours, so that rows stay in place while slots move.
     const nodes = view.members
       .map((node) => nodeCard(view, node, (each) => this.#of(each), this.#own))
       .sort((a, b) => a.hue - b.hue);
-    const paces = nodes
-      .filter((node) => node.isUp && node.isPrimary)
-      .map(({ hue, calls, p99 }) => [hue, { calls, p99 }]);
-    if (this.#round > 1) this.#history.push({ unixMs: unixMs(), paces: Object.fromEntries(paces) });
+    if (this.#round > 1) this.#history.push({ unixMs: unixMs(), paces: shardPaces(nodes) });
+    const silent = new Set([...silentPrimaries(view), ...this.#quorum.silentWriters(view)]);
     if (this.#history.length > HISTORY_ROUNDS) this.#history.shift();
     this.#takenMs = takenMs;
     return {
@@ -285,7 +286,7 @@ export class Watcher {
       ageMs: 0,
       name: this.#seed,
       entrance: view.seed,
-      silent: silentPrimaries(view).map(({ name }) => name),
+      silent: [...silent].map(({ name }) => name),
       kind: kindOf(view),
       isCluster: view.members.some(({ busPort }) => busPort > 0),
       isDown: isDown(view),
@@ -298,10 +299,12 @@ export class Watcher {
       slots: isCluster(view) ? { ranges: slotRanges(view, moving), heat: this.#heat.heat } : null,
       history: this.#history,
       ...keyLists(
-        holders.map((node) => ({ ...this.#of(node), keys: keyCount(node) })),
+        livePrimaries(view).map((node) => ({ ...this.#of(node), keys: keyCount(node) })),
         this.#hottest,
       ),
       scopes: this.#quorum.scopes,
+      otherKeys: this.#quorum.scopes.length === 0 ? null : (this.#quorum.primary ?? {}),
+      isScattered: !this.#quorum.isWholeOn(view.members.filter(isUp)),
       indexes: this.#indexes,
       moves,
       events: this.chronicle.entries(),
@@ -345,12 +348,24 @@ export class Watcher {
     await this.#panel("latency", view.members.filter(isUp), (node) =>
       this.#of(node).meter.read(peers, node, this.#own),
     );
-    await this.#panel("keys", this.hidesKeys ? [] : livePrimaries(view), (node) => {
+    const { primary, scopes } = this.#quorum;
+    await this.#panel("nodes", view.members.filter(isUp), async (node) => {
+      this.#of(node).links = await linksAmongClients(peers, node, scopes.length > 0);
+    });
+    const sources = this.hidesKeys ? [] : keySources(view, scopes);
+    const writers =
+      scopes.length === 0 ? [] : [primary, ...scopes].map((group) => group?.["owner"]);
+    await this.#panel("keys", sources, (node) => {
+      // With scopes, a replica may not follow all that its primary writes.
       const replica = replicasOf(view, node).find(
-        (each) => isUp(each) && trailing(view, each) === null,
+        (each) => scopes.length === 0 && isUp(each) && trailing(view, each) === null,
       );
-      const suspects = this.#heat.suspects.filter((key) => view.owners[slotOf(key)] === node);
-      return this.#of(node).sample.step(peers, (replica ?? node).address, suspects);
+      const suspects = this.#heat.suspects.filter(
+        (key) => view.owners[slotOf(key)]?.id === node.id,
+      );
+      const { sample } = this.#of(node);
+      sample.follow(`${slotsText(node.slots)} ${writers}`);
+      return sample.step(peers, (replica ?? node).address, suspects, node.lists);
     });
   }
 
@@ -369,12 +384,19 @@ export class Watcher {
     );
   }
 
-  async #askSeldom(view: View): Promise<void> {
-    const [peers, { chronicle }] = [this.#peers, this];
-    const servers = serversOf(view);
+  #forgetMissing(): void {
     this.#missing = this.hidesKeys
       ? { keys: KEYS_HIDDEN, hottest: KEYS_HIDDEN, indexes: KEYS_HIDDEN }
       : {};
+  }
+
+  async #askSeldom(view: View): Promise<void> {
+    const [peers, { chronicle }] = [this.#peers, this];
+    const servers = serversOf(view);
+    const callsOf = (node: Member): number => this.#of(node).meter.calls ?? 0;
+    await this.#panel("nodes", this.#quorum.scopes.length === 0 ? [] : servers, (node) =>
+      this.#quorum.readFollowing(peers, node),
+    );
     await this.#panel(
       "nodes",
       servers.filter(({ info }) => !("role" in info)),
@@ -383,11 +405,9 @@ export class Watcher {
     await this.#panel("events", servers, (node) => chronicle.readSettings(peers, node));
     if (this.hidesKeys) return;
     await this.#askEvents(view);
-    await this.#panel("events", servers.filter(isPrimary), (node) =>
-      chronicle.readSlowLog(peers, node),
-    );
+    await this.#panel("events", servers, (node) => chronicle.readSlowLog(peers, node));
     const hot: Parameters<typeof hotLines>[0][number][] = [];
-    await this.#panel("hottest", servers.filter(isPrimary), async (node) => {
+    await this.#panel("hottest", servers, async (node) => {
       const keys = this.#withoutHotKeys.has(node.id)
         ? null
         : await readHotKeys(peers, node.address, this.#own).catch((error: Error) => {
@@ -395,12 +415,13 @@ export class Watcher {
             this.#withoutHotKeys.add(node.id);
             return null;
           });
+      if (keys === null && !isPrimary(node) && callsOf(node) === 0) return;
       if (keys === null)
         throw new Error(
           `${node.name} tracks no hot keys. ZeroHop always does, and Redis 8.6 after HOTKEYS START.`,
         );
       for (const each of keys) {
-        const { hue, name } = this.#of(view.owners[slotOf(each.key)] ?? node);
+        const { hue, name } = this.#of((isPrimary(node) && view.owners[slotOf(each.key)]) || node);
         hot.push({ ...each, hue, node: name });
       }
     });
@@ -409,7 +430,7 @@ export class Watcher {
       .flatMap((node) => this.#of(node).sample.biggest)
       .map(({ id, bytes }) => ({ slot: slotOf(Buffer.from(id, "base64")), bytes }));
     await this.#panel("slots", [view].filter(isCluster), () =>
-      this.#heat.read(peers, view, bigKeys, hot),
+      this.#heat.read(peers, view, bigKeys, hot, callsOf),
     );
   }
 

@@ -2,6 +2,8 @@
 import type { ComponentChildren } from "preact";
 import { useRef, useState } from "preact/hooks";
 
+const SEVERAL_LINES = "This box takes one line, and the text has several. Nothing was inserted.";
+
 type State = "idle" | "running" | Error;
 
 export function useAction() {
@@ -49,8 +51,22 @@ export function Form(props: {
     if (isRepeated(click) && (click.target as Element).matches("[type=submit]"))
       click.preventDefault();
   };
+  // An input would join the lines with spaces.
+  const refuseLines = (event: Event, text: string | null | undefined): void => {
+    if (!(event.target instanceof HTMLInputElement) || !/[\r\n][^\r\n]/.test(text ?? "")) return;
+    event.preventDefault();
+    void run(() => Promise.reject(new Error(SEVERAL_LINES)));
+  };
   return (
-    <form class={props.class} aria-busy={isRunning} onSubmit={submit} onClickCapture={dropRepeat}>
+    <form
+      class={props.class}
+      aria-busy={isRunning}
+      onSubmit={submit}
+      onClickCapture={dropRepeat}
+      onPaste={(event) => refuseLines(event, event.clipboardData?.getData("text"))}
+      onDrop={(event) => refuseLines(event, event.dataTransfer?.getData("text"))}
+      onBeforeInput={(event) => refuseLines(event, event.data)}
+    >
       {props.children}
       {refusal}
     </form>

@@ -3,9 +3,9 @@ import { useState } from "preact/hooks";
 import { counted, size } from "../../tool/wording.ts";
 import type { IndexCard, Key } from "../picture.ts";
 import { Form } from "./action.tsx";
-import { type Choice, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
+import { type Choice, deniedText, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
 import { opening, useOpenKey } from "./open-key.ts";
-import { Button, Card, DraftInput, Table, Unanswered } from "./parts.tsx";
+import { Button, Card, DraftInput, Name, Rounded, Table, Unanswered } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
 import { go, useUrl } from "./url-state.ts";
 import { ValueCard } from "./value-card.tsx";
@@ -69,9 +69,10 @@ function Results({ index, query, ...choice }: Choice & { index: IndexCard; query
       {!error && (
         <p class="missing">
           {total === undefined ? "Looking…" : `${counted(total, "match", "matches")}.`}
+          {deniedText(pages)}
         </p>
       )}
-      {pages.length > 0 && <KeyTable {...choice} keys={distinctKeys(pages)} />}
+      {pages.length > 0 && <KeyTable {...choice} database={0} keys={distinctKeys(pages)} />}
       {more && (
         <p class="missing">
           <Button onClick={more}>More</Button>
@@ -86,7 +87,7 @@ function Query({ index, changes, ...choice }: Choice & { index: IndexCard; chang
   const [round, setRound] = useState(index.progress === null ? 1 : 0);
   const query = useUrl("query");
   const send = (field: (name: string) => string): void => {
-    go({ query: field("query").trim() });
+    go({ index: index.id, query: field("query").trim() });
     setRound(round + 1);
   };
   return (
@@ -125,7 +126,7 @@ export function IndexesTab({ seen }: { seen: Seen }) {
   const { choose, chosen } = open;
   const [changes, setChanges] = useState(0);
   const main = useValueInView(chosen);
-  const index = seen.indexes.find(({ id }) => id === wanted) ?? seen.indexes[0];
+  const index = seen.indexes.find(({ id }) => wanted === "" || id === wanted);
   const changed = (): void => setChanges((old) => old + 1);
   return (
     <main class="browser" ref={main}>
@@ -139,19 +140,20 @@ export function IndexesTab({ seen }: { seen: Seen }) {
             aria-current={each === index}
             onClick={() => showIndex(each.id)}
           >
-            <code class="cut">{each.name}</code>
+            <Name {...each} />
             <small>
-              {counted(each.documents, "document")} · {size(each.bytes)}
+              {counted(each.documents, "document")} · <Rounded value={each.bytes} word={size} />
             </small>
             {each.failures > 0 && <small class="failed">{counted(each.failures, "failure")}</small>}
             <Progress index={each} />
           </button>
         ))}
-        {index === undefined && !seen.missing.indexes && seen.silent.length === 0 && (
+        {seen.indexes.length === 0 && !seen.missing.indexes && seen.silent.length === 0 && (
           <p class="soft">There is no index. FT.CREATE makes one.</p>
         )}
       </Card>
       <Card title="Search" hint={index?.name ?? ""}>
+        {!index && wanted && <p class="soft">The chosen index is not listed any more.</p>}
         {index && (
           <Query
             key={`${index.node} ${index.id}`}

@@ -2,10 +2,10 @@
  * A JSON document as a tree that folds. The children of a value too large to fetch load on demand.
  */
 import type { ComponentChildren } from "preact";
-import { useEffect, useMemo, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { counted, size } from "../../tool/wording.ts";
 import { visible, visibleLine } from "../escapes.ts";
-import { digestOf, pathText, type Steps, type Surroundings } from "../json-path.ts";
+import { digestOf, elementDepth, pathText, type Steps, type Surroundings } from "../json-path.ts";
 import { childrenOf, indented } from "../json-text.ts";
 import {
   type DocumentChange,
@@ -39,10 +39,10 @@ export type Tree = {
 
 /**
  * `within` is the element of the outermost array around a value, or that array if the element has
- * a twin, or the largest part of the array that the page has.
+ * a twin and the page has all of it. Below an array, nothing can be changed without it.
  */
 type Spot = { tree: Tree; steps: Steps; within: Surroundings | null };
-type Props = Spot & { value: JsonValue };
+type Props = Spot & { value: JsonValue & Pick<JsonChild, "neighbours"> };
 
 const PAGE = 100;
 /** An array of at least so many numbers is shown as a vector, not as a row for each. */
@@ -60,7 +60,7 @@ type Family = Spot & { of: readonly JsonChild[] };
 
 /** What binds each of the children. */
 function useSurroundings({ of, steps, within }: Family): Spot["within"][] {
-  const isOutermost = within?.depth === steps.length && !steps.some(Number.isInteger);
+  const isOutermost = within?.depth === steps.length && elementDepth(steps) === null;
   return useMemo(() => {
     if (!isOutermost) return of.map(() => within);
     const digests = of.map(({ text }) => digestOf(text!));
@@ -119,17 +119,24 @@ function KnownChildren({ tree, steps, within, of }: Family) {
   );
 }
 
-function FetchedContent({ tree, steps }: Omit<Spot, "within">) {
+/** `onDigest` is told the digest of the value while its content is in view. */
+function FetchedContent(props: Spot & { onDigest(digest: string | null): void }) {
+  const { onDigest, steps, tree, within } = props;
   const { pages, error, more } = usePages((cursor) => tree.load(steps, cursor), null, tree.version);
   const children = pages.flatMap((page) => page.children);
   const [most, showMore] = useShown(tree, steps);
   useEffect(() => {
     if (children.length < most) more?.();
   }, [pages.length, most]);
+  const digest = pages[0]?.digest ?? null;
+  useLayoutEffect(() => {
+    onDigest(digest);
+    return () => onDigest(null);
+  }, [digest]);
   return (
     <>
       {!tree.isGone && pages[0]?.text && <pre class="content">{visible(pages[0].text)}</pre>}
-      <Children tree={tree} steps={steps} within={null} of={children} />
+      <Children tree={tree} steps={steps} within={within} of={children} />
       {more && !tree.isGone && (
         <More left={pages.at(-1)!.count - children.length} onClick={showMore} />
       )}
@@ -161,6 +168,11 @@ function draftOf(type: string, text: string): string {
   return isVector(type, childrenOf(text)) ? text.replaceAll(",", ", ") : indented(text);
 }
 
+function obstacleOf(steps: Steps, isBound: boolean, isContainer: boolean): string {
+  if (!isBound && elementDepth(steps) !== steps.length) return "its element is too large to edit";
+  return `too large to edit ${isContainer ? "as a whole" : "here"}`;
+}
+
 /** A value's line, with the buttons and forms that change it. */
 function Line({ tree, steps, within, value, children }: Props & { children: ComponentChildren }) {
   // A form goes on from what it began with, whatever is loaded meanwhile. An addition has no `old`.
@@ -168,7 +180,8 @@ function Line({ tree, steps, within, value, children }: Props & { children: Comp
   const { change } = tree;
   if (change === null) return tree.isGone ? null : <div class="line">{children}</div>;
   const path = pathText(steps);
-  const old = value.bytes <= EDITED_BYTES_MAX ? value.text : null;
+  const isBound = within !== null || elementDepth(steps) === null;
+  const old = isBound && value.bytes <= EDITED_BYTES_MAX ? value.text : null;
   const isContainer = value.type === "array" || value.type === "object";
   const close = (): void => setMode(null);
   const tool = (name: string, onClick: () => void) => (
@@ -197,9 +210,10 @@ function Line({ tree, steps, within, value, children }: Props & { children: Comp
         <div class="line">
           {children}
           <span class={`tools ${steps.length === 0 ? "shown" : ""}`}>
-            {old === null && <small>too large to edit {isContainer ? "as a whole" : "here"}</small>}
+            {old === null && <small>{obstacleOf(steps, isBound, isContainer)}</small>}
             {old !== null && tool("Edit", () => setMode({ old, within }))}
             {isContainer &&
+              isBound &&
               tool(value.type === "array" ? "Append" : "Add member", () =>
                 setMode({ old: null, within }),
               )}
@@ -237,12 +251,17 @@ function Branch(props: Props) {
   const { text, type } = value;
   const path = pathText(steps);
   const children = useMemo(() => (text === null ? [] : childrenOf(text)), [text]);
-  const own = useMemo(
-    () => (props.within || text === null ? null : { depth: steps.length, digest: digestOf(text) }),
-    [text, props.within === null],
-  );
-  const within = props.within ?? (steps.some(Number.isInteger) ? own : null);
-  const inner = within ?? (type === "array" ? own : null);
+  const [fetchedDigest, setFetchedDigest] = useState<string | null>(null);
+  const isElement = elementDepth(steps) === steps.length;
+  const isOutermost = type === "array" && elementDepth(steps) === null;
+  const bindsItself = isOutermost || (isElement && props.within === null);
+  const own = useMemo(() => {
+    if (!bindsItself) return null;
+    const digest = text === null ? fetchedDigest : digestOf(text);
+    return digest === null ? null : { depth: steps.length, digest, neighbours: value.neighbours };
+  }, [fetchedDigest, bindsItself, text, value.neighbours]);
+  const within = props.within ?? (isElement ? own : null);
+  const inner = within ?? own;
   const showsNumbers = isVector(type, children);
   const isLongString = type === "string" && text !== null && text.length > LINE_CHARACTERS_MAX;
   const folds = text === null || children.length > 0 || isLongString;
@@ -255,7 +274,7 @@ function Branch(props: Props) {
   };
   const name = <code>{nameOf(steps.at(-1))}</code>;
   const content = (): ComponentChildren => {
-    if (text === null) return <FetchedContent tree={tree} steps={steps} />;
+    if (text === null) return <FetchedContent {...{ steps, tree, within }} onDigest={setFetchedDigest} />;
     if (tree.isGone && (showsNumbers || isLongString)) return null;
     if (showsNumbers) return <pre class="content">{text.slice(1, -1).replaceAll(",", ", ")}</pre>;
     if (isLongString) return <pre class="content">{visible(text)}</pre>;

@@ -8,11 +8,6 @@ import { msLeft } from "./time-to-live.ts";
 
 type Change = (change: KeyChange) => Promise<void>;
 
-/** Empty if the name is shown cut or with escapes. */
-function editableName(name: string, id: string): string {
-  return btoa(String.fromCharCode(...new TextEncoder().encode(name))) === id ? name : "";
-}
-
 function Renaming(props: { change: Change; name: string; close(): void }) {
   const input = useFocus<HTMLInputElement>();
   return (
@@ -29,11 +24,9 @@ function Renaming(props: { change: Change; name: string; close(): void }) {
 /** The box for the expiry counts down unless it has the focus or a draft. */
 export function KeyTools({
   change,
-  id,
   page,
 }: {
   change: Change;
-  id: string;
   page: Api["value"][1];
 }) {
   const [isRenaming, setRenaming] = useState(false);
@@ -53,7 +46,7 @@ export function KeyTools({
     return (
       <Renaming
         change={change}
-        name={editableName(page.name, id)}
+        name={page.name}
         close={() => setRenaming(false)}
       />
     );

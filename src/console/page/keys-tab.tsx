@@ -6,9 +6,9 @@ import { Form } from "./action.tsx";
 import { AddForm, type Addition } from "./add-form.tsx";
 import { BulkDelete } from "./bulk-delete.tsx";
 import type { Deletion } from "./deletion.tsx";
-import { type Choice, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
-import { opening, useOpenKey } from "./open-key.ts";
-import { Button, Card, seenShare, Unanswered } from "./parts.tsx";
+import { type Choice, deniedText, distinctKeys, KeyTable, useValueInView } from "./key-table.tsx";
+import { filterKeys, opening, useOpenKey } from "./open-key.ts";
+import { Button, Card, Name, seenShare, Unanswered } from "./parts.tsx";
 import { post, type Seen, usePages } from "./requests.ts";
 import { go, useUrl } from "./url-state.ts";
 import { ValueCard } from "./value-card.tsx";
@@ -26,9 +26,14 @@ function KeyList({ filter, version, ...choice }: Choice & { filter: KeyFilter; v
     version,
   );
   const keys = distinctKeys(pages).sort((a, b) => ORDER.compare(a.name, b.name));
+  const pagesWanted = Number(useUrl("pages"));
   useEffect(() => {
-    if (keys.length < KEYS_WANTED && !error) more?.();
+    if ((keys.length < KEYS_WANTED || pages.length < pagesWanted) && !error) more?.();
   }, [pages]);
+  const lookFurther = (): void => {
+    go({ pages: String(pages.length + 1) }, true);
+    more!();
+  };
   const isWord = !/[*?[]/.test(filter.pattern);
   return (
     <>
@@ -38,16 +43,18 @@ function KeyList({ filter, version, ...choice }: Choice & { filter: KeyFilter; v
           (pages.length === 0
             ? "Looking…"
             : `${counted(keys.length, "key")}${more ? " so far. " : "."}`)}
+        {deniedText(pages)}
         {isWord && pages.length > 0 && keys.length === 0 && ` Try ${filter.pattern}*`}
-        {more && <Button onClick={more}>Look further</Button>}
+        {more && <Button onClick={lookFurther}>Look further</Button>}
       </p>
-      <KeyTable {...choice} keys={keys} />
+      <KeyTable {...choice} database={filter.database ?? 0} keys={keys} />
     </>
   );
 }
 
-/** A new `version` counts the keys again. */
-function DatabaseChoice({ database, version }: { database: number; version: number }) {
+function DatabaseChoice({ database, seen }: { database: number; seen: Seen }) {
+  const version = sum(seen.nodes, ({ keys }) => keys ?? 0);
+  const least = seen.isScattered || seen.silent.length > 0 ? "≥ " : "";
   const [sizes, setSizes] = useState<readonly number[]>([]);
   useEffect(() => void post("databases", {}).then(setSizes, () => {}), [version]);
   if (sizes.length < 2) return null;
@@ -55,11 +62,11 @@ function DatabaseChoice({ database, version }: { database: number; version: numb
     <select
       aria-label="Database"
       value={database}
-      onChange={(event) => go({ db: event.currentTarget.value, ...opening("key", null) })}
+      onChange={(event) => filterKeys({ db: event.currentTarget.value, ...opening("key", null) })}
     >
       {sizes.map((keys, n) => (
         <option key={n} value={n}>
-          {`database ${n}${keys > 0 ? ` (${grouped(keys)})` : ""}`}
+          {`database ${n}${keys > 0 ? ` (${least}${grouped(keys)})` : ""}`}
         </option>
       ))}
     </select>
@@ -71,7 +78,7 @@ function TypeChoice({ type }: { type: string }) {
     <select
       aria-label="Kind of key"
       value={type}
-      onChange={(event) => go({ type: event.currentTarget.value })}
+      onChange={(event) => filterKeys({ type: event.currentTarget.value })}
     >
       {[["", "all types"], ...TYPE_NAMES].map(([value, name]) => (
         <option key={value} value={value}>
@@ -102,16 +109,16 @@ function Prefixes({
   const { hint = "", lines = [] } = database === 0 ? sampled : (pages[0] ?? {});
   return (
     <Card title="Prefixes" hint={hint} missing={error || seen.missing.keys}>
-      {[{ name: "all keys", pattern: "*", figure: "" }, ...lines].map((line) => (
+      {[{ name: "all keys", pattern: "*", figure: "", exact: "" }, ...lines].map((line) => (
         <button
           key={line.name}
           type="button"
           class="prefix"
           aria-current={line.pattern === pattern}
-          onClick={() => go({ pattern: line.pattern })}
+          onClick={() => filterKeys({ pattern: line.pattern })}
         >
-          <code class="cut">{line.name}</code>
-          <small>{line.figure}</small>
+          <Name name={line.name} />
+          <small title={line.exact}>{line.figure}</small>
         </button>
       ))}
     </Card>
@@ -135,14 +142,11 @@ export function KeysTab({
   const [changes, setChanges] = useState(0);
   const searches = changes + deletion.ended;
   const changed = (): void => setChanges((old) => old + 1);
-  const [endedBefore] = useState(deletion.ended);
-  // The open key may be among those that were deleted.
-  useEffect(() => void (deletion.ended > endedBefore && choose(null)), [deletion.ended]);
   /** The text in the box. Deleting waits until the list shows what it matches. */
   const [typed, setTyped] = useState(pattern);
   useEffect(() => setTyped(pattern), [pattern]);
   const search = (): void => {
-    go({ pattern: typed });
+    if (typed !== pattern) filterKeys({ pattern: typed });
     changed();
   };
   const create = async (addition: Addition): Promise<void> => {
@@ -167,7 +171,7 @@ export function KeysTab({
           </button>
         </Form>
         <p class="ask">
-          <DatabaseChoice database={database} version={sum(seen.nodes, ({ keys }) => keys ?? 0)} />
+          <DatabaseChoice database={database} seen={seen} />
           <TypeChoice type={type} />
         </p>
         {seen.mayWrite && (
@@ -191,7 +195,7 @@ export function KeysTab({
           choose={choose}
         />
       </Card>
-      <ValueCard {...open} seen={seen} changed={changed} />
+      <ValueCard {...open} seen={seen} changed={changed} deletions={deletion.ended} />
     </main>
   );
 }

@@ -1,7 +1,7 @@
 /** All nodes side by side, and how evenly the primaries share the load. */
-import { amount, duration, grouped, size, sum } from "../../tool/wording.ts";
+import { amount, counted, duration, grouped, size, sum } from "../../tool/wording.ts";
 import type { NodeCard } from "../picture.ts";
-import { Bar, Card, type Panel, Table, tint, worded } from "./parts.tsx";
+import { Bar, Card, type Panel, Rounded, Table, tint } from "./parts.tsx";
 
 /** A figure this many times the mean is bold. */
 const SKEW = 1.5;
@@ -22,7 +22,7 @@ function Share({
   const values = all.flatMap((each) => each[field] ?? []);
   const mean = sum(values, Number) / values.length;
   const value = node[field];
-  const text = worded(value, word);
+  const text = <Rounded value={value} word={word} />;
   return (
     <td class={names}>
       {value !== null && mean > 0 && value >= SKEW * mean ? <b>{text}</b> : text}
@@ -73,6 +73,7 @@ export function NodesPanel({ seen, showPlan }: Panel) {
             ) : (
               <td colSpan={columns.length + 1} class={node.isUp ? "state" : "state bad"}>
                 {node.state}
+                {Boolean(node.calls) && ` · ${counted(node.calls!, "call")} a second`}
                 {node.isUp && seen.isCluster && (
                   <button
                     type="button"

@@ -26,8 +26,13 @@ export function opening(name: string, id: string | null): Record<string, string>
   };
 }
 
+/** Another filter starts from its first page. */
+export function filterKeys(changes: Readonly<Record<string, string>>): void {
+  go({ ...changes, pages: "" });
+}
+
 export function showKeys(pattern: string, id: string | null = null): void {
-  go({ tab: "Keys", db: "", type: "", pattern, ...opening("key", id) });
+  filterKeys({ tab: "Keys", db: "", type: "", pattern, ...opening("key", id) });
 }
 
 export function useOpenKey(name: string, database: number): OpenKey {

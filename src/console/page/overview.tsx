@@ -10,7 +10,9 @@ import { PaceChart } from "./pace-chart.tsx";
 import {
   Button,
   Card,
+  Name,
   type Panel,
+  Rounded,
   seenShare,
   Table,
   timeOfDay,
@@ -46,40 +48,46 @@ function Findings({ seen, showPlan }: Panel) {
   );
 }
 
+type Summed = "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting";
+
+/** Calls and clients are those of all nodes. Keys and memory leave out the replicas' copies. */
 function Totals({ seen }: Panel) {
   const { nodes } = seen;
-  const areCopies = seen.scopes.length > 0;
-  const primaries = nodes.filter(({ isPrimary, isUp }) => isPrimary && isUp);
-  const total = (
-    name: "keys" | "expiring" | "memory" | "maxmemory" | "calls" | "clients" | "waiting",
-  ): Figure => {
-    const values = primaries.flatMap((node) => node[name] ?? []);
-    if (values.length === 0 || values.length < primaries.length) return null;
-    const isOfKeys = name === "keys" || name === "expiring";
-    return areCopies && isOfKeys ? Math.max(...values) : sum(values, Number);
+  const live = nodes.filter(({ isUp }) => isUp);
+  const primaries = live.filter(({ isPrimary }) => isPrimary);
+  const total = (name: Summed): { value: Figure; isPartial: boolean } => {
+    const isOfData = !["calls", "clients", "waiting"].includes(name);
+    const areCopies = seen.scopes.length > 0 && (name === "keys" || name === "expiring");
+    const asked = isOfData && !areCopies ? primaries : live;
+    const values = asked.flatMap((node) => node[name] ?? []);
+    const lacksSome = isOfData
+      ? seen.silent.length > 0 || (areCopies && seen.isScattered)
+      : live.length < nodes.length;
+    const value = areCopies ? Math.max(...values) : sum(values, Number);
+    return {
+      value: values.length === 0 ? null : value,
+      isPartial: lacksSome || values.length < asked.length,
+    };
   };
-  const share = (expiring: number) => `${Math.round((100 * expiring) / (total("keys") || 1))} %`;
+  const share = (expiring: number) =>
+    `${Math.round((100 * expiring) / (total("keys").value || 1))} %`;
   const isLimited = primaries.every(({ maxmemory }) => maxmemory !== 0);
+  const limit = isLimited ? `of ${worded(total("maxmemory").value, size)}` : "no limit";
   const figures = [
-    ["Keys", total("keys"), amount, `${worded(total("expiring"), share)} expire`],
-    [
-      "Memory",
-      total("memory"),
-      size,
-      isLimited ? `of ${worded(total("maxmemory"), size)}` : "no limit",
-    ],
+    ["Keys", total("keys"), amount, `${worded(total("expiring").value, share)} expire`],
+    ["Memory", total("memory"), size, limit + (live.length > primaries.length ? "; primaries only" : "")],
     ["Calls", total("calls"), amount, "a second"],
-    ["Clients", total("clients"), grouped, `${worded(total("waiting"), grouped)} waiting`],
+    ["Clients", total("clients"), grouped, `${worded(total("waiting").value, grouped)} waiting`],
   ] as const;
   return (
     <dl class="card totals">
-      {figures.map(([name, value, word, more]) => (
+      {figures.map(([name, { isPartial, value }, word, more]) => (
         <div key={name}>
           <dt>{name}</dt>
           <dd>
-            {value !== null && seen.silent.length > 0 && "≥ "}
-            {worded(value, word)}{" "}
-            <small>{primaries.length === 0 ? "no primary answers" : value !== null && more}</small>
+            {value !== null && isPartial && "≥ "}
+            <Rounded value={value} word={word} />{" "}
+            <small>{value === null ? primaries.length === 0 && "no primary answers" : more}</small>
           </dd>
         </div>
       ))}
@@ -228,16 +236,16 @@ function TopKeys({ seen }: Panel) {
     <Card title="Keys" hint={hint} tools={tools} missing={missing}>
       <Unanswered seen={seen} what="keys" />
       <Table class="keys" heads={KEY_HEADS[list]}>
-        {lines.map(({ id, name, hue, what, figure, pattern }) => (
-          <tr key={name} style={tint(hue)}>
+        {lines.map(({ id, name, hue, what, figure, exact, pattern }) => (
+          <tr key={id ?? name} style={tint(hue)}>
             <td class="fill">
               <button type="button" class="name" onClick={() => showKeys(pattern, id)}>
                 <i class="hue" />
-                <code class="cut">{name}</code>
+                <Name id={id} name={name} />
               </button>
             </td>
             <td class="soft wide">{what}</td>
-            <td class="n">{figure}</td>
+            <td class="n" title={exact}>{figure}</td>
           </tr>
         ))}
       </Table>
@@ -251,11 +259,11 @@ function writerOf({ nodes }: Seen, { owner, state }: Seen["scopes"][number]): [s
   if (node?.lacksQuorum || nodes.every(({ isUp, lacksQuorum }) => !isUp || lacksQuorum))
     return ["nobody", "no quorum"];
   if (node?.isUp === false) return ["unknown", `${owner} does not answer`];
-  return owner ? [owner, state!] : ["nobody", "no owner"];
+  return owner ? [owner, state ?? "stable"] : ["nobody", "no owner"];
 }
 
 function Scopes({ seen }: Panel) {
-  const rows = seen.scopes.map((scope) => [scope, ...writerOf(seen, scope)] as const);
+  const rows = [...seen.scopes, ...(seen.otherKeys ? [seen.otherKeys] : [])].map((scope) => [scope, ...writerOf(seen, scope)] as const);
   return (
     <Card title="Scopes" hint="who writes which keys">
       <Table
@@ -269,15 +277,15 @@ function Scopes({ seen }: Panel) {
         }}
       >
         {rows.map(([{ prefix, writer, fallback, epoch }, owner, state]) => (
-          <tr key={prefix}>
-            <td class="fill cut">
-              <code>{visibleLine(prefix!)}*</code>
+          <tr key={prefix ?? ""}>
+            <td class="fill">
+              {prefix === undefined ? "all other keys" : <Name name={`${visibleLine(prefix)}*`} />}
             </td>
             <td>
               <b>{owner}</b>
             </td>
-            <td class="soft wide">{writer}</td>
-            <td class="soft wide">{fallback || "none"}</td>
+            <td class="soft wide">{writer ?? "elected"}</td>
+            <td class="soft wide">{prefix === undefined ? "any" : fallback || "none"}</td>
             <td>{state}</td>
             <td class="n wide">{epoch}</td>
           </tr>

@@ -1,10 +1,13 @@
 /** The small pieces that every panel uses. */
 import type { ComponentChildren } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { grouped } from "../../tool/wording.ts";
+import { digestOf } from "../json-path.ts";
 import type { Figure } from "../picture.ts";
 import type { Seen } from "./requests.ts";
 
 const HUES = 8;
+const [NAME_CHARACTERS_MAX, NAME_END_CHARACTERS] = [160, 50];
 
 export type Panel = {
   seen: Seen;
@@ -23,6 +26,28 @@ export function tint(hue: number | null | undefined) {
 /** The one way to print a figure. */
 export function worded(figure: Figure, word: (value: number) => string): string {
   return figure === null ? "unknown" : word(figure);
+}
+
+/** A rounded figure, with the exact one as its tooltip. */
+export function Rounded({ value, word }: { value: Figure; word(value: number): string }) {
+  return <span title={value === null ? undefined : grouped(value)}>{worded(value, word)}</span>;
+}
+
+/**
+ * The one way to print a name in a list. It wraps. A very long one loses its middle, and gets a
+ * digest in its place; `id` stands for the whole name if `name` may be cut already.
+ */
+export function Name({ id, name }: { name: string; id?: string | undefined }) {
+  if (name.length <= NAME_CHARACTERS_MAX) return <code class="wrapped">{name}</code>;
+  const [head, tail] = [name.slice(0, NAME_END_CHARACTERS), name.slice(-NAME_END_CHARACTERS)];
+  const digest = Number(digestOf(id ?? name).split(" ")[1]).toString(16);
+  return (
+    <code class="wrapped" title={name}>
+      {head.toWellFormed()}
+      <small>{` … #${digest} … `}</small>
+      {tail.toWellFormed()}
+    </code>
+  );
 }
 
 export function percent(part: number, whole: number): string {

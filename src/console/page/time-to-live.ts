@@ -1,5 +1,5 @@
 /** A time to live holds for the moment at which it was read. */
-import { duration } from "../../tool/wording.ts";
+import { duration, grouped } from "../../tool/wording.ts";
 
 const arrivals = new WeakMap<object, number>();
 
@@ -13,4 +13,11 @@ export function msLeft(answer: object, ttlMs: number): number {
 export function expiryText(ms: number): string {
   if (ms === Infinity) return "never";
   return ms > 0 ? `in ${duration(ms)}` : "expired";
+}
+
+/** "expires in 2 h (7,184 s)" */
+export function exactExpiry(ms: number): string {
+  if (ms === Infinity) return "no expiry";
+  if (ms <= 0) return "expired";
+  return `expires ${expiryText(ms)}${ms < 60_000 ? "" : ` (${grouped(Math.ceil(ms / 1000))} s)`}`;
 }

@@ -19,13 +19,13 @@ import { post, type Seen, usePages } from "./requests.ts";
 import { useRows } from "./rows.ts";
 import { SeriesDrawing } from "./series-chart.tsx";
 import { dateText } from "./series-text.ts";
-import { expiryText, msLeft } from "./time-to-live.ts";
+import { exactExpiry, msLeft } from "./time-to-live.ts";
 import { go, useUrl } from "./url-state.ts";
 import { ItemTest, StreamGroups } from "./value-extras.tsx";
 import { ValueRow } from "./value-row.tsx";
 
-/** `changed` is told of every write. */
-type Props = OpenKey & { seen: Seen; changed(): void };
+/** `changed` is told of every write and refresh. Each of the `deletions` may have hit the key. */
+type Props = OpenKey & { seen: Seen; changed(): void; deletions?: number };
 type Change = (change: KeyChange) => Promise<void>;
 type Page = Api["value"][1];
 
@@ -87,7 +87,7 @@ function noteOf(page: Page, i: number): string {
   if (page.type === "TSDB-TYPE") return dateText(Number(page.rows[i]![0]));
   const ms = msLeft(page, page.ttlsMs?.[i] ?? -1);
   if (ms === Infinity) return page.notes?.[i] ?? "";
-  return `${ms > 0 ? "expires " : ""}${expiryText(ms)}`;
+  return exactExpiry(ms);
 }
 
 /** Calls `reload` when the key or one of its fields expires. */
@@ -162,7 +162,7 @@ function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
   const { pages, error, more } = usePages(
     (cursor) => post("value", { ...place, ...options, cursor }),
     options,
-    version,
+    version + (props.deletions ?? 0),
   );
   const change: Change = async (what) => {
     const renamed = await post("change", { ...place, ...what });
@@ -177,7 +177,7 @@ function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
   const isGone = first?.type === "none";
   const last = useLastAlive(first);
   const found = pages.reduce((sum, { rows }) => sum + rows.length, 0);
-  useEffect(() => void (options.sought && found < ROWS_WANTED && more?.()), [pages]);
+  useEffect(() => void (options.sought && found < ROWS_WANTED && !error && more?.()), [pages]);
   const isShownAtOnce = first?.type === "string" && Boolean(first.handles?.[0]);
   const tree: Tree = {
     memory: props.memory,
@@ -196,8 +196,9 @@ function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
       <p class="missing">
         {error || first?.what} ·{" "}
         {seen.nodes.find((each) => each.id === (first?.node ?? node))?.name}
+        {!seen.mayWrite && first && !isGone && ` · ${exactExpiry(msLeft(first, first.ttlMs))}`}
       </p>
-      {seen.mayWrite && first && !isGone && <KeyTools change={change} id={id} page={first} />}
+      {seen.mayWrite && first && !isGone && <KeyTools change={change} page={first} />}
       {seen.mayWrite && last && (
         <AddForm
           type={last.type}
@@ -215,7 +216,7 @@ function Value(props: Props & Pick<Tree, "memory"> & { chosen: Key }) {
       ) : (
         <Rows place={place} pages={pages} change={seen.mayWrite ? change : null} />
       )}
-      {options.sought && pages.length > 0 && found === 0 && (
+      {options.sought && !error && pages.length > 0 && found === 0 && (
         <p class="missing">{more ? "Looking…" : "Nothing has this text."}</p>
       )}
       {more && !isShownAtOnce && <Button onClick={more}>More</Button>}
@@ -232,9 +233,12 @@ export function ValueCard({ chosen, ...rest }: Props) {
     (): TreeMemory => ({ folds: new Map(), shown: new Map() }),
     [chosen?.database, chosen?.id],
   );
-  const refresh = chosen && <Button onClick={() => setRefreshes(refreshes + 1)}>Refresh</Button>;
+  const refresh = (): void => {
+    setRefreshes(refreshes + 1);
+    rest.changed();
+  };
   return (
-    <Card title="Value" tools={refresh}>
+    <Card title="Value" tools={chosen && <Button onClick={refresh}>Refresh</Button>}>
       {chosen ? (
         <Value key={loads} {...rest} chosen={chosen} memory={memory} />
       ) : (

@@ -3,7 +3,7 @@ import { useEffect, useState } from "preact/hooks";
 import { counted, duration, grouped } from "../../tool/wording.ts";
 import type { Place, StreamGroup } from "../picture.ts";
 import { Form } from "./action.tsx";
-import { Button, Table } from "./parts.tsx";
+import { Button, Name, Table } from "./parts.tsx";
 import { post, usePages } from "./requests.ts";
 
 export function ItemTest({ place, label }: { place: Place; label: string }) {
@@ -92,7 +92,7 @@ export function StreamGroups({ place }: { place: Place }) {
                 class="name"
                 onClick={() => choose(group === chosen ? null : group)}
               >
-                <code class="cut">{group.name}</code>
+                <Name {...group} />
               </button>
             </td>
             <td class="n wide">{grouped(group.consumers)}</td>

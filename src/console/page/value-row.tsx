@@ -1,5 +1,6 @@
 /** One field, element, member or entry, or a page of a string. */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { textShown } from "../escapes.ts";
 import { digestOf } from "../json-path.ts";
 import { indentedShown } from "../json-text.ts";
 import type { Binary, KeyChange, OwnEdit, Place, RowHandle } from "../picture.ts";
@@ -11,7 +12,7 @@ import { BinaryValue } from "./vector-value.tsx";
 
 /** `part` is null for a row that cannot be edited. */
 type Content = { readonly row: readonly string[]; readonly part: string | null };
-type Loaded = Content & { readonly reference: string | undefined };
+type Loaded = Content & { readonly reference: string | undefined; readonly note?: string };
 /** `editsSeen` is the number of own edits that came before its row was loaded. */
 type Draft = Loaded & { readonly editsSeen: number; readonly isFollowed: boolean };
 
@@ -32,16 +33,9 @@ type Props = { readonly note: string } & Content & {
     change: ((change: KeyChange) => Promise<void>) | null;
   };
 
-/** The text itself, without the escapes that show its invisible characters. */
-function textOf(shown: string): string {
-  return shown.replace(/(?:\\x[\da-f]{2})+/g, (run) =>
-    decodeURIComponent(run.replaceAll("\\x", "%")),
-  );
-}
-
 function Editor(props: Draft & Pick<Props, "change" | "edits" | "type"> & { close(): void }) {
   const area = useFocus<HTMLTextAreaElement>();
-  const old = textOf(props.row.at(-1)!);
+  const old = textShown(props.row.at(-1)!);
   const save = async (field: (name: string) => string): Promise<void> => {
     await props.change!({
       kind: "edit",
@@ -103,8 +97,9 @@ function useWhole({ handle, isGone, place, row }: Props) {
 }
 
 export function ValueRow(props: Props) {
-  const { binary, change, edits, handle, indents, isFollowed, note, type } = props;
+  const { binary, change, edits, handle, indents, isFollowed, type } = props;
   const [whole, fetchWhole] = useWhole(props);
+  const note = whole?.note ?? props.note;
   // An edit goes on from the row that it began with, whatever is loaded meanwhile.
   const [mode, setMode] = useState<"shown" | Draft | "edited">("shown");
   const box = useRef<HTMLDivElement>(null);
@@ -139,7 +134,7 @@ export function ValueRow(props: Props) {
     <div class="value" ref={box} tabIndex={-1}>
       {isEntry ? cells[0] : cells}
       {isEntry && <div class="entry">{cells.slice(1)}</div>}
-      {note && <small class="soft">{note}</small>}
+      {note && <small class={type === "vectorset" ? "numbers" : ""}>{note}</small>}
       {handle?.isCut && whole === null && <ActionButton action={showAll}>Show all</ActionButton>}
       {change && part !== null && <Button onClick={() => setMode(draft)}>Edit</Button>}
       {change &&
