@@ -76,9 +76,14 @@ export type Walk = KeyFilter & {
 
 /** A count or deletion must not pass over the keys of a primary that is down. */
 export function checkAllAnswer(view: View, picture: Picture): void {
-  const silent = silentPrimaries(view)[0]?.name ?? picture.silent[0];
+  // With scopes, only the picture knows which of the silent members write keys.
+  const writers = view.members.filter((node) => !isUp(node) && picture.silent.includes(node.name));
+  const [silent] = [...silentPrimaries(view), ...writers];
   if (silent !== undefined)
-    throw new Denial(STATUS.failed, `${silent} does not answer, so its keys are out of reach.`);
+    throw new Denial(
+      STATUS.failed,
+      `${silent.name} does not answer, so its keys are out of reach.`,
+    );
 }
 
 /** Visits names until `visit` has counted `wanted` of them. Returns the next cursor. */

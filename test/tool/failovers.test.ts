@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { readView } from "../../src/client/cluster-view.ts";
 import { Peers, type Request } from "../../src/client/peers.ts";
+import { startCluster } from "../../src/entries/testing.ts";
 import { type Context, runJob } from "../../src/tool/cluster/job.ts";
 import { VERBS } from "../../src/tool/cluster/verbs/all.ts";
 import { Flags } from "../../src/tool/flags.ts";
@@ -33,6 +34,17 @@ test("a move outlives its seed and both primaries", needsOurs(), async (t) => {
   assert.match(text, /After a failover, the move goes on/);
   assert.match(await ask(toReplica, "CLUSTER NODES"), /myself,master .* 0-3499 8192-16383/);
   for (const key of keys) assert.equal(await ask(toReplica, `GET ${key}`), key);
+});
+
+test("a move outlives the primary of another shard, which was its seed", async (t) => {
+  const cluster = await startCluster();
+  t.after(() => cluster.stop());
+  const [to, seed] = [cluster.primaryOf("{c}"), cluster.primaryOf("{a}")];
+  const loseSeed = (): unknown => seed.kill();
+  before(t, "MIGRATION IMPORT", () => {}, loseSeed);
+  await done(`reshard ${seed.port} --to ${to.port} --slots 0-3499`);
+  await cluster.settled();
+  assert.equal(cluster.primaryOf("{b}"), to);
 });
 
 test("the slots that are left are counted by shard", needsOurs(), async (t) => {

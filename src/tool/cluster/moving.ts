@@ -1,11 +1,11 @@
 /** Turns a list of moves into a step that runs them batch by batch, and reports how far it is. */
 
 import { slotsText } from "../../base/slot-ranges.ts";
-import { figure, type Member, type View } from "../../client/cluster-view.ts";
+import { figure, livePrimaries, type Member, type View } from "../../client/cluster-view.ts";
 import { realTime } from "../../env/real-time.ts";
 import { Refusal } from "../flags.ts";
 import { counted, size, sum } from "../wording.ts";
-import { MOVER_NAME, untilAgreed } from "./agreement.ts";
+import { MOVER_NAME, notServing, untilAgreed } from "./agreement.ts";
 import {
   bestWay,
   failingImports,
@@ -38,6 +38,12 @@ const SLOT_BYTES = 4096;
 
 const total = (slots: readonly number[], column: Float64Array): number =>
   sum(slots, (slot) => column[slot]!);
+
+const primaryIds = (view: View): string =>
+  livePrimaries(view)
+    .map(({ id }) => id)
+    .sort()
+    .join();
 
 class Run {
   readonly #context: Context;
@@ -124,10 +130,9 @@ class Run {
     const slotsBefore = this.#progress.slots;
     let rest = await this.#restOf(planned);
     while (rest.slots.length > 0) {
-      const last = rest;
-      this.#progress.slots = slotsBefore + planned.slots.length - last.slots.length;
+      this.#progress.slots = slotsBefore + planned.slots.length - rest.slots.length;
       try {
-        if (await this.#moveUntilPause(last, way)) break;
+        if (await this.#moveUntilPause(rest, way)) break;
         rest = await this.#restOf(planned);
       } catch (error) {
         if (error instanceof NotPermitted) {
@@ -136,7 +141,7 @@ class Run {
           );
           way = "MIGRATE";
           rest = await this.#restOf(planned);
-        } else rest = await this.#afterFailover(planned, last, error);
+        } else rest = await this.#afterFailover(planned, error);
       }
     }
     this.#progress.slots = slotsBefore + planned.slots.length;
@@ -145,15 +150,16 @@ class Run {
   }
 
   /** Throws `error` again unless a failover explains it. Half-moved keys are a matter for `fix`. */
-  async #afterFailover(planned: Move, last: Move, error: unknown): Promise<Move> {
+  async #afterFailover(planned: Move, error: unknown): Promise<Move> {
     const context = this.#context;
     if (error instanceof Stopped || context.openSlots.length > 0) throw error;
+    const before = context.lastView!;
     const rest = await this.#restOf(planned);
-    const { from, to } = rest;
+    const [{ from, to }, now] = [rest, context.lastView!];
     if (rest.slots.length === 0) return rest;
-    if (from.id === last.from.id && to.id === last.to.id) throw error;
+    if (primaryIds(now) === primaryIds(before) && notServing(now) === null) throw error;
+    await untilAgreed(context, notServing);
     context.note(`After a failover, the move goes on from ${from.name} to ${to.name}.`);
-    await untilAgreed(context);
     await until(context, async () =>
       (await runningTasks(context.peers, [from, to])).length > 0
         ? "the batch that the failover has cut off has not ended"
