@@ -56,7 +56,7 @@ export function isDenied(reply: ServerReply | undefined): boolean {
   return reply?.mark === "-" && stringOf(reply).startsWith("NOPERM");
 }
 
-/** Leaves out keys that are gone or have moved, and only counts those that the user may not read. */
+/** Leaves out keys that are gone or have moved, and counts those that the user may not read. */
 export async function keyInfo(
   peers: Peers,
   address: string,

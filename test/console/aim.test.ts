@@ -1,4 +1,4 @@
-/** An action changes only what the page shows, and the page tells different data apart. Over TLS. */
+/** An action changes only what the page shows, and different data looks different. */
 import assert from "node:assert/strict";
 import { after, before, describe, type TestContext, test } from "node:test";
 import type { Browser, Page } from "playwright-core";

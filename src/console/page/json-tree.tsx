@@ -168,9 +168,11 @@ function draftOf(type: string, text: string): string {
   return isVector(type, childrenOf(text)) ? text.replaceAll(",", ", ") : indented(text);
 }
 
-function obstacleOf(steps: Steps, isBound: boolean, isContainer: boolean): string {
+const isContainer = ({ type }: JsonValue): boolean => type === "array" || type === "object";
+
+function obstacleOf(steps: Steps, isBound: boolean, value: JsonValue): string {
   if (!isBound && elementDepth(steps) !== steps.length) return "its element is too large to edit";
-  return `too large to edit ${isContainer ? "as a whole" : "here"}`;
+  return `too large to edit ${isContainer(value) ? "as a whole" : "here"}`;
 }
 
 /** A value's line, with the buttons and forms that change it. */
@@ -182,7 +184,6 @@ function Line({ tree, steps, within, value, children }: Props & { children: Comp
   const path = pathText(steps);
   const isBound = within !== null || elementDepth(steps) === null;
   const old = isBound && value.bytes <= EDITED_BYTES_MAX ? value.text : null;
-  const isContainer = value.type === "array" || value.type === "object";
   const close = (): void => setMode(null);
   const tool = (name: string, onClick: () => void) => (
     <button
@@ -210,9 +211,9 @@ function Line({ tree, steps, within, value, children }: Props & { children: Comp
         <div class="line">
           {children}
           <span class={`tools ${steps.length === 0 ? "shown" : ""}`}>
-            {old === null && <small>{obstacleOf(steps, isBound, isContainer)}</small>}
+            {old === null && <small>{obstacleOf(steps, isBound, value)}</small>}
             {old !== null && tool("Edit", () => setMode({ old, within }))}
-            {isContainer &&
+            {isContainer(value) &&
               isBound &&
               tool(value.type === "array" ? "Append" : "Add member", () =>
                 setMode({ old: null, within }),
@@ -274,7 +275,8 @@ function Branch(props: Props) {
   };
   const name = <code>{nameOf(steps.at(-1))}</code>;
   const content = (): ComponentChildren => {
-    if (text === null) return <FetchedContent {...{ steps, tree, within }} onDigest={setFetchedDigest} />;
+    if (text === null)
+      return <FetchedContent {...{ steps, tree, within }} onDigest={setFetchedDigest} />;
     if (tree.isGone && (showsNumbers || isLongString)) return null;
     if (showsNumbers) return <pre class="content">{text.slice(1, -1).replaceAll(",", ", ")}</pre>;
     if (isLongString) return <pre class="content">{visible(text)}</pre>;

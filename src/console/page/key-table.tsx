@@ -106,7 +106,9 @@ export function KeyTable(props: Choice & Pick<KeyPage, "keys"> & { database: num
           </td>
           <td class="soft wide">{typeName(key.type)}</td>
           <td class="n soft wide">{expiryOf(key)}</td>
-          <td class="n"><Rounded value={key.bytes} word={size} /></td>
+          <td class="n">
+            <Rounded value={key.bytes} word={size} />
+          </td>
         </tr>
       ))}
     </Table>

@@ -22,13 +22,7 @@ function Renaming(props: { change: Change; name: string; close(): void }) {
 }
 
 /** The box for the expiry counts down unless it has the focus or a draft. */
-export function KeyTools({
-  change,
-  page,
-}: {
-  change: Change;
-  page: Api["value"][1];
-}) {
+export function KeyTools({ change, page }: { change: Change; page: Api["value"][1] }) {
   const [isRenaming, setRenaming] = useState(false);
   const box = useRef<HTMLInputElement>(null);
   const hasDraft = useRef(false);
@@ -43,13 +37,7 @@ export function KeyTools({
     hasDraft.current = false;
   };
   if (isRenaming)
-    return (
-      <Renaming
-        change={change}
-        name={page.name}
-        close={() => setRenaming(false)}
-      />
-    );
+    return <Renaming change={change} name={page.name} close={() => setRenaming(false)} />;
   return (
     <Form class="ask" onSend={expire}>
       <input

@@ -101,7 +101,11 @@ export function LiveTab({ seen }: { seen: Seen }) {
   const leavesOut = kind === "commands" && seen.nodes.some(({ isPrimary }) => !isPrimary);
   return (
     <main class="terminal">
-      <Card title="Live" hint={`the last ${LINES_MAX} lines${leavesOut ? ", without the commands sent to replicas" : ""}`} tools={choice}>
+      <Card
+        title="Live"
+        hint={`the last ${LINES_MAX} lines${leavesOut ? ", without the commands sent to replicas" : ""}`}
+        tools={choice}
+      >
         {kind === "commands" && <Unanswered seen={seen} what="commands" />}
         <LiveView key={kind} isOfChannels={kind === "channels"} />
       </Card>

@@ -75,7 +75,12 @@ function Totals({ seen }: Panel) {
   const limit = isLimited ? `of ${worded(total("maxmemory").value, size)}` : "no limit";
   const figures = [
     ["Keys", total("keys"), amount, `${worded(total("expiring").value, share)} expire`],
-    ["Memory", total("memory"), size, limit + (live.length > primaries.length ? "; primaries only" : "")],
+    [
+      "Memory",
+      total("memory"),
+      size,
+      limit + (live.length > primaries.length ? "; primaries only" : ""),
+    ],
     ["Calls", total("calls"), amount, "a second"],
     ["Clients", total("clients"), grouped, `${worded(total("waiting").value, grouped)} waiting`],
   ] as const;
@@ -245,7 +250,9 @@ function TopKeys({ seen }: Panel) {
               </button>
             </td>
             <td class="soft wide">{what}</td>
-            <td class="n" title={exact}>{figure}</td>
+            <td class="n" title={exact}>
+              {figure}
+            </td>
           </tr>
         ))}
       </Table>
@@ -263,7 +270,9 @@ function writerOf({ nodes }: Seen, { owner, state }: Seen["scopes"][number]): [s
 }
 
 function Scopes({ seen }: Panel) {
-  const rows = [...seen.scopes, ...(seen.otherKeys ? [seen.otherKeys] : [])].map((scope) => [scope, ...writerOf(seen, scope)] as const);
+  const rows = [...seen.scopes, ...(seen.otherKeys ? [seen.otherKeys] : [])].map(
+    (scope) => [scope, ...writerOf(seen, scope)] as const,
+  );
   return (
     <Card title="Scopes" hint="who writes which keys">
       <Table

@@ -1,4 +1,4 @@
-/** A plan names primaries, and means their shards: after a failover, it goes on with the new one. */
+/** A plan names primaries, and means their shards: after a failover, it uses the new one. */
 import {
   isPrimary,
   isUp,
