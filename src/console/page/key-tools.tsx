@@ -8,11 +8,6 @@ import { msLeft } from "./time-to-live.ts";
 
 type Change = (change: KeyChange) => Promise<void>;
 
-/** Empty if the name is shown cut or with escapes. */
-function editableName(name: string, id: string): string {
-  return btoa(String.fromCharCode(...new TextEncoder().encode(name))) === id ? name : "";
-}
-
 function Renaming(props: { change: Change; name: string; close(): void }) {
   const input = useFocus<HTMLInputElement>();
   return (
@@ -27,15 +22,7 @@ function Renaming(props: { change: Change; name: string; close(): void }) {
 }
 
 /** The box for the expiry counts down unless it has the focus or a draft. */
-export function KeyTools({
-  change,
-  id,
-  page,
-}: {
-  change: Change;
-  id: string;
-  page: Api["value"][1];
-}) {
+export function KeyTools({ change, page }: { change: Change; page: Api["value"][1] }) {
   const [isRenaming, setRenaming] = useState(false);
   const box = useRef<HTMLInputElement>(null);
   const hasDraft = useRef(false);
@@ -50,13 +37,7 @@ export function KeyTools({
     hasDraft.current = false;
   };
   if (isRenaming)
-    return (
-      <Renaming
-        change={change}
-        name={editableName(page.name, id)}
-        close={() => setRenaming(false)}
-      />
-    );
+    return <Renaming change={change} name={page.name} close={() => setRenaming(false)} />;
   return (
     <Form class="ask" onSend={expire}>
       <input
