@@ -11,7 +11,7 @@ testScenarios(SMALL);
 const PLANTS: Readonly<Record<string, readonly [scenario: string, ...Plant]>> = {
   "an early claim": [
     "a new epoch and a ping",
-    "const { answer } = question;",
+    "const { answer } = this.#ask(slot, peer);",
     "const answer = { epoch: peer.configEpoch };",
   ],
   "a successor that takes a released slot": [

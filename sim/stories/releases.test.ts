@@ -79,6 +79,32 @@ for (const order of ["destination", "source", "destination source", "source dest
   });
 }
 
+test("a destination whose replica has won while the source was slow takes no epoch", () => {
+  const { destination, heir, rest, source, stage, successor, third } = moving();
+  const own = KEYS_OF_SECOND[0];
+  successor.pause();
+  destination.open(0).send([["CLUSTER", "SETSLOT", SLOT, "NODE", idOf(destination)]]);
+  stage.time.run(50);
+  const isPair = (a: unknown, b: unknown) =>
+    [a, b].includes(destination) && [a, b].includes(source);
+  const healSource = stage.cut(isPair);
+  // It learns the election's epoch from the third primary, but not who has won.
+  const healRest = stage.cut(
+    (a, b) => !isPair(a, b) && (a === destination || (b === destination && a !== third)),
+  );
+  successor.resume();
+  stage.time.run(50);
+  assert.equal(heir.ask("CLUSTER", "FAILOVER", "FORCE"), "OK");
+  stage.time.run(2600);
+  assert.equal(heir.ask("SET", own, "new"), "OK");
+  healSource();
+  stage.time.run(1500);
+  healRest();
+  stage.time.run(3 * TIMEOUT_MS);
+  rest();
+  assert.equal(heir.ask("GET", own), "new");
+});
+
 for (const [name, missing] of [
   ["source", /node \w+ has not answered/],
   ["successor", /node \w+ has not answered/],

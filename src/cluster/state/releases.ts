@@ -4,8 +4,9 @@
  *
  *     destination                          source
  *     "may I claim it?"  ───────────────▶  counts its keys, stops claiming the slot, saves that,
- *     waits for its own replicas           and waits until its replicas have saved it too
- *     claims above that epoch  ◀─────────  "yes", under the epoch of the release
+ *                                          and waits until its replicas have saved it too
+ *     waits for its own replicas,  ◀─────  "yes", under the epoch of the release
+ *     and claims above that epoch
  *
  * The source lists the slot and answers ASK until it hears the claim. To take a release back, it
  * asks the same question, and the destination says yes only if it is not importing. A question
@@ -38,9 +39,8 @@ type Question = Asked & {
   readonly peer: ClusterNode;
   /** Null until it is sent. */
   link: BusLink | null;
-  answer: { readonly refusal: string } | { readonly epoch: number } | null;
-  /** See `SlotMoveNotices.ask`. */
-  notice?: number;
+  /** A yes has no refusal. `notice`: see `SlotMoveNotices.ask`. */
+  answer: { readonly refusal: string } | { readonly epoch: number; notice: number | null } | null;
 };
 
 type Wait = {
@@ -100,7 +100,7 @@ export class Releases {
     const question = this.#questions.get(slot);
     if (found[1] === "question") this.#answers.asked(sender, { serial, slot });
     else if (question?.serial === serial && question.peer === sender)
-      question.answer = refusal === "" ? { epoch: configEpoch } : { refusal };
+      question.answer = refusal === "" ? { epoch: configEpoch, notice: null } : { refusal };
   }
 
   /** A node has answered a ping on this link. */
@@ -113,7 +113,7 @@ export class Releases {
       question.answer =
         hasBit(slots, question.slot) && !isSibling
           ? { refusal: "it still claims the slot" }
-          : { epoch: configEpoch };
+          : { epoch: configEpoch, notice: null };
     }
   }
 
@@ -191,14 +191,13 @@ export class Releases {
       this.#role.claim(false);
       this.#file.persistMove(() => {});
     }
-    const question = this.#ask(slot, peer);
-    const { answer } = question;
-    if (!cannotAsk && slots.importing.has(slot)) question.notice ??= this.#notices.ask();
+    const { answer } = this.#ask(slot, peer);
     if (answer === null) return `node ${peer.id} has not answered`;
     if ("refusal" in answer) return `node ${peer.id} refuses: ${answer.refusal}`;
     if (slots.migrating.has(slot) && !(waitsTo("claim") && slots.isReleased(slot))) return "";
-    question.notice ??= this.#notices.ask();
-    return this.#notices.obstacle(question.notice) ?? this.#claim(slot, answer.epoch);
+    // An earlier confirmation would not show that no replica has taken over since.
+    answer.notice ??= this.#notices.ask();
+    return this.#notices.obstacle(answer.notice) ?? this.#claim(slot, answer.epoch);
   }
 
   #ask(slot: number, peer: ClusterNode): Question {
