@@ -101,8 +101,10 @@ test("a destination whose replica has won while the source was slow takes no epo
   stage.time.run(1500);
   healRest();
   stage.time.run(3 * TIMEOUT_MS);
-  rest();
   assert.equal(heir.ask("GET", own), "new");
+  setSlot(heir, KEY, "NODE", idOf(heir));
+  rest();
+  assert.equal(heir.ask("GET", KEY), "moved");
 });
 
 for (const [name, missing] of [
