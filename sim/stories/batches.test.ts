@@ -115,6 +115,11 @@ function start(isCluster: boolean, threads: number) {
   return { stage, server, moves };
 }
 
+function logOf({ disk }: SimServer): string {
+  const logs = [...disk.files].filter(([path]) => path.endsWith(".incr.aof"));
+  return logs.map(([, { bytes, size }]) => latin1(bytes, 0, size)).join("");
+}
+
 function observe(isCluster: boolean, threads: number, deliver: typeof deliverInPlace) {
   const random = new Random(SEED);
   const { moves, server, stage } = start(isCluster, threads);
@@ -143,12 +148,11 @@ function observe(isCluster: boolean, threads: number, deliver: typeof deliverInP
     stage.time.run(random.pick([0.05, 1, 8]));
   }
   stage.time.run(2000);
-  const logs = [...server.disk.files].filter(([path]) => path.endsWith(".incr.aof"));
   const info = String(server.ask("INFO", "commandstats", "errorstats", "stats", "keyspace"));
   return {
     replies: lines.map(({ values }) => values),
     digest: server.ask("DEBUG", "DIGEST"),
-    log: logs.map(([, { bytes, size }]) => latin1(bytes, 0, size)).join(""),
+    log: logOf(server),
     events: events.values,
     counts: info
       .split("\r\n")
@@ -181,3 +185,20 @@ for (const isCluster of [false, true]) {
     });
   }
 }
+
+test("a queued request is logged whole by a journal that has begun within its EXEC", (t) => {
+  const { server, stage } = start(false, 1);
+  t.mock.method(JournalWriter.prototype, "open", () => {});
+  server.open(0).send([["MULTI"], ["set", "key", "queued"], ["EXEC"]]);
+  stage.time.run(2000);
+  assert.ok(logOf(server).endsWith(requestText(["SET", "key", "queued"])), logOf(server));
+});
+
+test("two servers in one thread share no batch", () => {
+  const [first, second] = [start(false, 1), start(false, 1)].map(({ server }) => server.open(0));
+  deliverInPlace([
+    [first!, requestText(["ECHO", "first"])],
+    [second!, requestText(["ECHO", "second"])],
+  ]);
+  assert.deepEqual([first!.values, second!.values], [["first"], ["second"]]);
+});

@@ -73,7 +73,7 @@ export function scan(
     at = after + 2;
   }
   args.count = count;
-  args.isScanned = true;
+  args.verbatim = "all";
   return at;
 }
 

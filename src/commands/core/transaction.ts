@@ -3,7 +3,7 @@
  * that it watches. The queue is one buffer, kept for the next transaction while it is small. Each
  * request in it has these words, and then its bytes as they were sent:
  *
- *   count, isScanned, slot and hash of its only key, start of argument 0, its end, start of 1, ...
+ *   count, isVerbatim, slot and hash of its only key, start of argument 0, its end, start of 1, ...
  */
 
 import { Args, type BigArgument } from "../../base/args.ts";
@@ -24,7 +24,7 @@ const UNCOUNTED_BYTES = 4096;
 const INITIAL_REQUESTS = 16;
 const KEPT_REQUESTS = 1024;
 const COUNT = 0;
-const IS_SCANNED = 1;
+const IS_VERBATIM = 1;
 const SLOT = 2;
 const HASH = 3;
 const RANGES = 4;
@@ -107,7 +107,7 @@ export class Transaction {
    * `isPlaced`, argument 1 is its only key, and has its slot and hash.
    */
   queue(command: number, args: Args, isPlaced: boolean): void {
-    const { count, end, isScanned, start } = args;
+    const { count, end, start, verbatim } = args;
     const first = this.length >> 2;
     if (this.count === this.commands.length) {
       this.commands = doubled(this.commands);
@@ -118,11 +118,11 @@ export class Transaction {
     this.extend(recordBytes(args));
     const { words } = this;
     words[first + COUNT] = count;
-    words[first + IS_SCANNED] = isScanned && args.bigs === null ? 1 : 0;
+    words[first + IS_VERBATIM] = verbatim !== "nothing" && args.bigs === null ? 1 : 0;
     words[first + SLOT] = isPlaced ? args.slot[1]! : -1;
     words[first + HASH] = args.hash[1]!;
     const at = (first + RANGES + 2 * count) << 2;
-    if (words[first + IS_SCANNED] === 0) {
+    if (words[first + IS_VERBATIM] === 0) {
       this.copyArguments(args, first + RANGES, at);
       return;
     }
@@ -195,7 +195,7 @@ export class Transaction {
     args.count = count;
     args.reserve(count);
     args.bigs = this.bigs?.get(index) ?? null;
-    args.isScanned = words[first + IS_SCANNED] !== 0;
+    args.verbatim = words[first + IS_VERBATIM] === 0 ? "nothing" : "words";
     args.isPlaced = words[first + SLOT]! >= 0;
     const { end, start } = args;
     args.slot[1] = words[first + SLOT]!;

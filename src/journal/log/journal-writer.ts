@@ -194,7 +194,7 @@ export class JournalWriter implements Effects {
   private sendVerbatim(command: number, db: number, slot: number, args: Args): boolean {
     if (this.isOpen || this.commands !== 0 || this.isOwnOnly || this.across !== null) return false;
     const { buffer, count, view } = args;
-    if (!args.isScanned || count > 9) return false;
+    if (args.verbatim !== "all" || count > 9) return false;
     const name = this.names[command]!;
     const start = args.end[0]! + 2 - name.length - COUNT_BYTES;
     const end = args.end[count - 1]! + 2;
@@ -292,7 +292,7 @@ export class JournalWriter implements Effects {
     this.commands++;
     entry.begin(args.count);
     entry.named(this.names[command]!);
-    if (args.isScanned) {
+    if (args.verbatim !== "nothing") {
       entry.rest(args.buffer, args.view, args.end[0]! + 2, args.end[args.count - 1]! + 2);
       return;
     }

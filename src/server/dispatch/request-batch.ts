@@ -60,7 +60,7 @@ export class RequestBatch {
     this.firsts = new Int32Array(capacity + 1);
     this.commands = new Array(capacity).fill(null);
     this.keys = new Prefetch(capacity);
-    this.args.isScanned = true;
+    this.args.verbatim = "all";
   }
 
   /** Drops the rows. The next ones lie in `chunk`. */

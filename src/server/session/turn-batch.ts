@@ -11,10 +11,14 @@ const ROWS_MAX = 128;
 /** With this many rows or parts, a further part might not fit. */
 const ENOUGH: number = ROWS_MAX / 2;
 
+/** Counts this thread's batches. Its links may belong to several servers, each with its own rows. */
+let latestSerial = 0;
+
 export class TurnBatch {
   readonly rows: RequestBatch;
   /** The first row of each part, and the row after the last. */
   private readonly firstRows = new Int32Array(ENOUGH + 1);
+  private serial = -1;
   private parts = 0;
   private database = 0;
   private isPrefetched = false;
@@ -28,12 +32,13 @@ export class TurnBatch {
     const { rows } = this;
     if (isFirst) {
       rows.clear(chunk);
+      this.serial = latestSerial = (latestSerial + 1) & 0xfffffff;
       this.parts = 0;
       this.isPrefetched = false;
       this.database = database;
-    } else if (this.parts === ENOUGH || rows.count >= ENOUGH || database !== this.database) {
-      return NO_PART;
     }
+    if (this.serial !== latestSerial || database !== this.database) return NO_PART;
+    if (this.parts === ENOUGH || rows.count >= ENOUGH) return NO_PART;
     rows.add(start, end);
     this.firstRows[this.parts + 1] = rows.count;
     return this.parts++;
