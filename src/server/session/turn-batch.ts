@@ -11,7 +11,7 @@ const ROWS_MAX = 128;
 /** With this many rows or parts, a further part might not fit. */
 const ENOUGH: number = ROWS_MAX / 2;
 
-/** Counts this thread's batches. Its links may belong to several servers, each with its own rows. */
+/** Counts this thread's batches. Its links may belong to several servers, each with its rows. */
 let latestSerial = 0;
 
 export class TurnBatch {
